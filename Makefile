@@ -181,8 +181,8 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
-ageing: test-build ## Check that members stop growing amid ever new names, over two days of virtual time. Takes half an hour.
-	SHOAL_AGEING_HOURS=26 .ci/test $(TEST) -- --filter AgeingTests
+ageing: test-build ## Check that members stop growing amid ever new names, over two days of virtual time. Takes an hour.
+	SHOAL_AGEING_HOURS=24 .ci/test $(TEST) -- --filter AgeingTests
 
 planted-bugs: ## Check that the tests find each bug of Tests/Support/PlantedBugs; ONLY=NAME selects some. Takes half an hour.
 	@scripts/install
@@ -259,7 +259,7 @@ nightly: ## Run what is too slow for `check`: campaigns with new random seeds, a
 		.ci/step "packages" $(MAKE) package; \
 		.ci/step "behaviour of the last release" $(MAKE) behaviour'
 
-package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them.
+package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them and the Kubernetes manifest.
 	.ci/package .build/release
 	.ci/try-packages
 	.ci/try-kubernetes

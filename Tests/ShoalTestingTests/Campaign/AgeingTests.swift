@@ -8,11 +8,12 @@ import Testing
 /// Ages three members amid ever new names of members, clients, stores, topics, locks and jobs. The live data stays the
 /// same, so their memory and their disks must level off.
 ///
-/// The test reads the heap of the whole process, so it must run alone. It takes half an hour, and is part of `make nightly`.
+/// The test reads the heap of the whole process, so it must run alone. It takes about an hour, and is
+/// part of `make nightly`.
 @Suite(.enabled(if: chosenSeeds("SHOAL_AGEING_HOURS") != nil, "needs SHOAL_AGEING_HOURS")) struct AgeingTests {
-  /// The age of the younger cluster. The older one runs twice as long. The slowest table, of 4,096 former publishers,
-  /// is full after 24 hours.
-  private let hours = Int(chosenSeeds("SHOAL_AGEING_HOURS")?.lowerBound ?? 26)
+  /// The age of the younger cluster. The older one runs twice as long. The slowest table, the queue of former
+  /// publishers, has its final capacity after 12 hours.
+  private let hours = Int(chosenSeeds("SHOAL_AGEING_HOURS")?.lowerBound ?? 24)
   /// The time from one short-lived member and client to the next ones.
   private static let round = Duration.seconds(20)
 
@@ -33,25 +34,37 @@ import Testing
     } test: { cluster in
       try await DurableTopic("log", on: cluster[0], of: Int.self).setRetention(TopicRetention(count: 20))
       for _ in 0..<2 { try await cluster.addMember() }
+      try await cluster.addMember { $0.placement = nil }
       for number in 0..<Int(.seconds(hours * 3_600) / Self.round) {
         let end = cluster.elapsed + Self.round
         try await play(round: number, in: cluster)
         try await cluster.run(for: end - cluster.elapsed)
       }
+      // Tombstones and the results of calls end after a time, at moments that differ between the two clusters.
+      try await cluster.run(for: .seconds(3_600))
       let aged = heap_in_use()
-      for number in 0..<5 { await cluster.crash(number) }
+      for number in 0..<6 { await cluster.crash(number) }
       for number in 0..<3 { try await cluster.restart(number, keepingDisk: false) }
       try await cluster.run(for: .seconds(300))
       return aged - heap_in_use()
     }
   }
 
-  /// Replaces one of two short-lived members, which leaves or crashes, and works with a new client.
+  /// Replaces one of two short-lived members, which leaves or crashes. Three members without stores come and go, and
+  /// a new client works.
   private func play(round number: Int, in cluster: TestCluster) async throws {
     let (place, keeper) = (3 + number % 2, cluster[number % 3])
     if number % 4 < 2 { await cluster.leave(place) }
     let pod = try await cluster.restart(place, keepingDisk: false) { $0.name = "pod-\(number)" }
-    try await cluster.run(for: .seconds(8))
+    for turn in 0..<3 {
+      let worker = try await cluster.restart(5, keepingDisk: false) {
+        ($0.name, $0.placement) = ("worker-\(number)-\(turn)", nil)
+      }
+      try await cluster.run(for: .seconds(1))
+      _ = try await worker.publish([1], to: Topic("room.\(number)"))
+      await cluster.leave(5)
+    }
+    try await cluster.run(for: .seconds(3))
     let client = try await cluster.connectClient("client-\(number)")
     let topic = Topic("room.\(number)")
     let readers =
