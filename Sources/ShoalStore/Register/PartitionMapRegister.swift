@@ -117,8 +117,11 @@ struct PartitionMapRegister {
   /// Notes that a member runs without placement.
   mutating func exclude(_ member: NodeID) { outsiders.insert(member) }
 
-  /// Drops the note on a member that has been removed from the member list.
-  mutating func forget(_ member: NodeID) { outsiders.remove(member) }
+  /// Drops the notes on a member that has been removed from the member list.
+  mutating func forget(_ member: NodeID) {
+    outsiders.remove(member)
+    reign?.participants.remove(member)
+  }
 
   private func sendToPeers(_ message: PartitionMapMessage, in context: inout ComponentContext) {
     let bytes = message.bytes

@@ -12,7 +12,7 @@ import Testing
 /// part of `make nightly`.
 @Suite(.enabled(if: chosenSeeds("SHOAL_AGEING_HOURS") != nil, "needs SHOAL_AGEING_HOURS")) struct AgeingTests {
   /// The age of the younger cluster. The older one runs twice as long. The slowest table, the queue of former
-  /// publishers, has its final capacity after 12 hours.
+  /// publishers, is full after 6 hours.
   private let hours = Int(chosenSeeds("SHOAL_AGEING_HOURS")?.lowerBound ?? 24)
   /// The time from one short-lived member and client to the next ones.
   private static let round = Duration.seconds(20)
