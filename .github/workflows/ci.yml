@@ -21,9 +21,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          # Formatters and warnings differ between releases of Swift, so only the newest one runs `make check`.
+          # Formatters and warnings differ between releases of Swift, so only the tested one runs `make check`.
           - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
-          - { swift: newest, image: "swift:6.3.1-bookworm", command: .ci/run }
+          - { swift: tested, image: "swift:6.3.1-bookworm", command: .ci/run }
     container:
       image: ${{ matrix.image }}
       # The field tests make network namespaces.

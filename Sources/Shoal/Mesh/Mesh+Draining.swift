@@ -9,8 +9,8 @@ extension Mesh {
   /// vote and its partitions. All members see it as `draining`.
   ///
   /// Returns at once. If this member coordinates, its term continues until the jobs of `whileCoordinating` have ended.
-  /// After `timeout` they are cancelled, and get 5 s more. `drainProgress` shows the progress. Draining again restarts the timeout. If no other
-  /// member may coordinate, the cluster has no coordinator.
+  /// After `timeout` they are cancelled, and get 5 s more. `drainProgress` shows the progress. Draining again restarts
+  /// the timeout. If no other member may coordinate, the cluster has no coordinator.
   ///
   /// - Parameter timeout: 0 to 1 h. Default 30 s. With 0 the term ends at once, whatever tokens are in use.
   /// - Throws: `MeshError` with code `.invalidConfiguration` for another timeout, `.operationRefused` when this process

@@ -70,6 +70,9 @@ package final class SocketStream: TransportStream, ChannelInboundHandler, @unche
     isConnected = true
     localEndpoint = context.localAddress.flatMap { Endpoint($0) }
     remoteEndpoint = context.remoteAddress.flatMap { Endpoint($0) }
+    #if canImport(Darwin)
+    if let remoteEndpoint { context.channel.limitSegments(at: remoteEndpoint) }
+    #endif
     guard !isDialled else { return receiver?.connected() ?? () }
     receiver = port.accept(self)
     if receiver == nil { close() }

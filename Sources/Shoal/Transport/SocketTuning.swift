@@ -13,8 +13,8 @@ extension Channel {
   /// carries. Longer packets may be lost silently in a tunnel.
   private static var segmentSize: SocketOptionValue { 1_220 }
 
-  /// Limits the TCP segments of a socket that will dial or listen at an address. Loopback needs no limit. Darwin refuses
-  /// this one, because a socket's limit is lower until it is connected.
+  /// Limits the TCP segments of a socket that dials or listens at an address. Loopback needs no limit. Linux takes the
+  /// limit before a socket is connected, and Darwin only afterwards.
   func limitSegments(at endpoint: Endpoint) {
     if !endpoint.isLoopback { tune(.tcpOption(NIOBSDSocket.Option(rawValue: TCP_MAXSEG)), to: Self.segmentSize) }
   }
