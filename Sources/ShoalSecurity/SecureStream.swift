@@ -43,6 +43,8 @@ package struct SecureStream: ~Copyable {
   static let lengthBytes = 2
   private static let magic: [UInt8] = Array("SHOL".utf8)
   private static let preambleBytes = 9
+  /// Capacity that the inbox always keeps.
+  private static let keptBytes = 4_096
   /// What a handshake with identities adds to the version of its cipher.
   private static let identityVersions: UInt8 = 2
 
@@ -157,6 +159,8 @@ package struct SecureStream: ~Copyable {
     while arrival == nil, step(output: &output, arrival: &arrival) {}
     if arrival == nil, consumed > 0 {
       inbox.removeFirst(consumed)
+      // The memory that a burst has needed is freed when only little arrives.
+      if inbox.isEmpty, inbox.capacity > max(Self.keptBytes, 16 * consumed) { inbox = [] }
       consumed = 0
       frame = 0..<0
     }

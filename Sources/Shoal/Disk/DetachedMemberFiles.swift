@@ -37,7 +37,7 @@ package struct DetachedMemberFiles {
       }
     }
     if let store, FileManager.default.fileExists(atPath: store) {
-      try move([store + "-wal", store + "-shm", store], to: store + suffix)
+      try move([store + "-wal", store + "-wal.stale", store + "-shm", store], to: store + suffix)
     }
     try move(Self.files(beside: path) + [path], to: path + suffix)
   }

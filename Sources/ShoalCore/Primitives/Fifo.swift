@@ -24,7 +24,7 @@ package struct Fifo<Element> {
     if head == elements.count {
       elements.removeAll(keepingCapacity: elements.capacity <= Self.keptCapacity)
       head = 0
-    } else if head > Self.keptCapacity, head * 2 > elements.count {
+    } else if head > Self.keptCapacity, head * 3 > elements.count {
       elements.removeFirst(head)
       head = 0
     }

@@ -61,6 +61,8 @@ struct CallResults {
   /// Drops the results of calls from a member that is gone for good.
   mutating func forget(_ caller: NodeID) {
     replyBytes -= results.removeValue(forKey: caller)?.reduce(0) { $0 + ($1.reply?.count ?? 0) } ?? 0
+    // A dictionary keeps the capacity that its most callers have needed.
+    if results.capacity > 8 * results.count + 16 { results = Dictionary(uniqueKeysWithValues: Array(results)) }
   }
 
   var callers: some Sequence<NodeID> { results.keys }
