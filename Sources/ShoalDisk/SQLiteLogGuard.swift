@@ -16,10 +16,10 @@ struct SQLiteLogGuard {
     /// Renames a log from another time to `…-wal.stale`, because SQLite would undo later writes with it.
     init(at path: String) throws {
       guard let file = FileHandle(forUpdatingAtPath: path) else { return }
-      stamp = SQLiteStamp(ofDatabase: file)
+      stamp = try SQLiteStamp(ofDatabase: file)
       guard let log = FileHandle(forReadingAtPath: path + "-wal"), try log.seekToEnd() > 0 else { return }
       // The files of a process that still runs must stay. Opening the database then fails.
-      hasLog = lockf(file.fileDescriptor, F_TEST, 0) != 0 || stamp.isContinued(by: SQLiteStamp.all(inLog: log))
+      hasLog = try lockf(file.fileDescriptor, F_TEST, 0) != 0 || stamp.isContinued(by: SQLiteStamp.all(inLog: log))
       guard !hasLog else { return }
       try? FileManager.default.removeItem(atPath: path + "-wal.stale")
       try FileManager.default.moveItem(atPath: path + "-wal", toPath: path + "-wal.stale")
@@ -54,7 +54,9 @@ struct SQLiteLogGuard {
 
   /// Commits all that `body` writes, or nothing of it.
   mutating func transaction(_ body: () throws(SQLiteConnection.Failure) -> Void) throws(SQLiteConnection.Failure) {
-    if isCheckpointDue || database.writtenPages >= Self.pageLimit { try checkpoint() }
+    // A log that begins after a checkpoint must get the file's generation first, or it would count as stale.
+    let isAtCheckpoint = stamp.needsLog && stamp.generation == fileStamp.generation
+    if !isAtCheckpoint, isCheckpointDue || database.writtenPages >= Self.pageLimit { try checkpoint() }
     var whole = stamp
     whole.needsLog = false
     try database.transaction { [self] () throws(SQLiteConnection.Failure) in

@@ -36,19 +36,22 @@ extension SQLiteStamp {
     self.init(generation: number >> 1 & Self.generationMask, needsLog: number & 1 == 1)
   }
 
-  init(ofDatabase file: FileHandle) { self = file.number(at: Self.offset).flatMap(Self.init(number:)) ?? SQLiteStamp() }
+  init(ofDatabase file: FileHandle) throws {
+    self = try file.number(at: Self.offset).flatMap(Self.init(number:)) ?? SQLiteStamp()
+  }
 
   /// Returns the stamps of all versions of the first page in a log.
-  static func all(inLog file: FileHandle) -> [SQLiteStamp] {
+  static func all(inLog file: FileHandle) throws -> [SQLiteStamp] {
     let (headerSize, frameHeaderSize): (UInt64, UInt64) = (32, 24)
-    guard let pageSize = file.number(at: 8), (512...65_536).contains(pageSize), let salt = file.number(at: 16) else {
+    guard let pageSize = try file.number(at: 8), (512...65_536).contains(pageSize), let salt = try file.number(at: 16)
+    else {
       return []
     }
     var (frame, stamps) = (headerSize, [SQLiteStamp]())
     // Frames with another salt are left over from before the log was last moved into the file.
-    while file.number(at: frame + 8) == salt {
-      if file.number(at: frame) == 1,
-        let stamp = file.number(at: frame + frameHeaderSize + offset).flatMap(Self.init(number:))
+    while try file.number(at: frame + 8) == salt {
+      if try file.number(at: frame) == 1,
+        let stamp = try file.number(at: frame + frameHeaderSize + offset).flatMap(Self.init(number:))
       {
         stamps.append(stamp)
       }
@@ -60,10 +63,9 @@ extension SQLiteStamp {
 
 extension FileHandle {
   /// Reads four bytes, highest first; nil beyond the end.
-  fileprivate func number(at offset: UInt64) -> UInt32? {
-    guard (try? seek(toOffset: offset)) != nil, let bytes = try? read(upToCount: 4), bytes.count == 4 else {
-      return nil
-    }
+  fileprivate func number(at offset: UInt64) throws -> UInt32? {
+    try seek(toOffset: offset)
+    guard let bytes = try read(upToCount: 4), bytes.count == 4 else { return nil }
     return bytes.reduce(0) { $0 << 8 | UInt32($1) }
   }
 }
