@@ -8,10 +8,12 @@
 SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
 # DEBUG_INFO=dwarf adds line numbers for debuggers and profilers, and makes the build slower.
 DEBUG_INFO ?= none
+# The scripts read SwiftPM's own layout of .build. Swift 6.4 has another build system by default: see `make swiftbuild`.
+NATIVE := --build-system native
 # In CI, .build is a link into a cache. The compiled dependencies there are only reused under their real path.
-RELEASE := -c release --traits Tools -debug-info-format $(DEBUG_INFO) $(if $(realpath .build),--scratch-path '$(realpath .build)')
+RELEASE := $(NATIVE) -c release --traits Tools -debug-info-format $(DEBUG_INFO) $(if $(realpath .build),--scratch-path '$(realpath .build)')
 BUILD := $(SWIFT) build $(RELEASE)
-DEMO_BUILD ?= swift build
+DEMO_BUILD ?= swift build $(NATIVE)
 # The plan that SwiftPM keeps from a build of one product has the programs of all dependencies, even protoc. A build of
 # everything must not reuse it.
 EVERYTHING := --disable-build-manifest-caching
@@ -54,8 +56,8 @@ ARGS ?=
 ONLY ?=
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent standalone install shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding sim campaign scenarios ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
@@ -88,6 +90,15 @@ endif
 install: standalone ## Install the agent in ~/.local/bin, or for root in /usr/local/bin; PREFIX and DESTDIR choose another place.
 	mkdir -p '$(DESTDIR)$(PREFIX)/bin'
 	install -s -m 0755 .build/shoal-standalone '$(DESTDIR)$(PREFIX)/bin/shoal'
+
+install-bench: shoal-bench ## Install the benchmark beside the agent.
+ifeq ($(shell uname),Linux)
+	scripts/link-agent .build/release .build/shoal-bench-standalone shoal-bench
+else
+	cp .build/release/shoal-bench .build/shoal-bench-standalone
+endif
+	mkdir -p '$(DESTDIR)$(PREFIX)/bin'
+	install -s -m 0755 .build/shoal-bench-standalone '$(DESTDIR)$(PREFIX)/bin/shoal-bench'
 
 shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what is missing.
 	@scripts/install
@@ -162,6 +173,14 @@ embedding: ## Run README's first example in a new package that gets Shoal by a g
 	@scripts/install
 	@.ci/try-embedding
 
+swiftbuild: ## Build and test the library, and a package that depends on it, with Swift Build, the default of Swift 6.4.
+	@scripts/install
+	env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test --build-system swiftbuild --scratch-path .build/swiftbuild
+	@.ci/try-embedding swiftbuild
+
+openapi: agent ## Check two agents against the OpenAPI description, with schemathesis.
+	@.ci/check-openapi .build/release/shoal
+
 allocations: build ## Check that a warm engine allocates nothing per packet, and measure the cost of a packet and a member.
 	.build/release/AllocationProbe
 
@@ -224,7 +243,7 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 	.ci/check-cache
 	.ci/planted-bugs --check
 
-check: export DEMO_BUILD := swift build --disable-index-store -debug-info-format none
+check: export DEMO_BUILD := swift build $(NATIVE) --disable-index-store -debug-info-format none
 check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
 	@.ci/step --all "make check" sh -ec '\
@@ -234,6 +253,7 @@ check: ## Run the CI checks, and print the time of each step: lint, demos, all t
 		.ci/step "warnings" .ci/check-warnings .build/release .build/demo/.build/debug; \
 		.ci/step "demo" $(MAKE) -C .build/demo demo; \
 		.ci/step "make install" sh -c "$(MAKE) -o agent install DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal version"; \
+		.ci/step "make install-bench" sh -c "$(MAKE) -o shoal-bench install-bench DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal-bench sim --seed 7"; \
 		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
 
 # Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
@@ -246,20 +266,22 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, embedding, packages, behaviour.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, embedding, Swift Build, OpenAPI, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
 		.ci/step "ageing" $(MAKE) ageing; \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
-		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test; \
+		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test $(NATIVE); \
 		.ci/step "embedding" $(MAKE) embedding; \
+		.ci/step "Swift Build" $(MAKE) swiftbuild; \
+		.ci/step "OpenAPI" $(MAKE) openapi; \
 		.ci/step "examples" swift build --package-path Examples --scratch-path .build/examples; \
 		.ci/step "packages" $(MAKE) package; \
 		.ci/step "behaviour of the last release" $(MAKE) behaviour'
 
-package: agent ## Build a Debian package, a container image and a standalone binary in .build/packages, and test them and the Kubernetes manifest.
+package: agent shoal-bench ## Build a Debian package, a container image and standalone binaries in .build/packages, and test them and the Kubernetes manifest.
 	.ci/package .build/release
 	.ci/try-packages
 	.ci/try-kubernetes

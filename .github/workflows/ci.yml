@@ -14,16 +14,18 @@ concurrency:
 
 jobs:
   linux:
-    name: Debian, ${{ matrix.swift }} Swift
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    name: Debian on ${{ matrix.runner }}, ${{ matrix.swift }} Swift
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         include:
           # Formatters and warnings differ between releases of Swift, so only the tested one runs `make check`.
-          - { swift: oldest, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
-          - { swift: tested, image: "swift:6.3.1-bookworm", command: .ci/run }
+          - { swift: oldest, runner: ubuntu-24.04, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
+          - { swift: tested, runner: ubuntu-24.04, image: "swift:6.3.1-bookworm", command: .ci/run }
+          - { swift: tested, runner: ubuntu-24.04-arm, image: "swift:6.3.1-bookworm", command: make demo embedding test }
+          - { swift: newest, runner: ubuntu-24.04, image: "swift:6.4.0-bookworm", command: make demo install swiftbuild test }
     container:
       image: ${{ matrix.image }}
       # The field tests make network namespaces.
@@ -38,8 +40,8 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: ~/.cache/shoal
-          key: builds-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-${{ github.sha }}
-          restore-keys: builds-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-
+          key: builds-${{ runner.arch }}-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-${{ github.sha }}
+          restore-keys: builds-${{ runner.arch }}-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-
       - run: ${{ matrix.command }}
 
   macos:
@@ -58,6 +60,8 @@ jobs:
       - uses: actions/checkout@v5
       - run: brew install libsodium pkg-config
       - run: make demo embedding test
+      - name: Join at the default address, 0.0.0.0, and beyond loopback
+        run: .ci/try-default-address .build/release/shoal
 
   workflow:
     runs-on: ubuntu-24.04

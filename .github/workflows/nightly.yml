@@ -15,7 +15,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
+    timeout-minutes: 360
     container:
       image: swift:6.3.1-bookworm
       # The packages are tried in namespaces of their own.

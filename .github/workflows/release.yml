@@ -9,8 +9,14 @@ permissions:
 
 jobs:
   package:
-    runs-on: ubuntu-24.04
+    name: Packages for ${{ matrix.architecture }}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
     container:
       image: swift:6.3.1-bookworm
       # The packages are tried in namespaces of their own.
@@ -21,11 +27,11 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: make package SHOAL_NO_SKIPS=1
       - name: Check that the tag is the program's version
-        run: test -f ".build/packages/shoal_${GITHUB_REF_NAME}_amd64.deb"
+        run: test -f ".build/packages/shoal_${GITHUB_REF_NAME}_${{ matrix.architecture }}.deb"
       - uses: actions/upload-artifact@v4
         with:
-          name: packages
-          path: .build/packages
+          name: packages-${{ matrix.architecture }}
+          path: .build/packages/shoal*
           include-hidden-files: true
           if-no-files-found: error
 
@@ -40,11 +46,17 @@ jobs:
     steps:
       - uses: actions/download-artifact@v4
         with:
-          name: packages
+          pattern: packages-*
+          merge-multiple: true
+      - run: sha256sum shoal* > SHA256SUMS
       - name: Push the image
         run: |
-          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          skopeo copy "oci-archive:shoal-$GITHUB_REF_NAME-image-amd64.tar:$GITHUB_REF_NAME" "docker://ghcr.io/${GITHUB_REPOSITORY,,}:$GITHUB_REF_NAME"
+          image=ghcr.io/${GITHUB_REPOSITORY,,}:$GITHUB_REF_NAME
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for architecture in amd64 arm64; do
+            skopeo copy "oci-archive:shoal-$GITHUB_REF_NAME-image-$architecture.tar:$GITHUB_REF_NAME" "docker://$image-$architecture"
+          done
+          docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
       - name: Publish the release
         run: |
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "Shoal $GITHUB_REF_NAME" \
