@@ -47,11 +47,11 @@ let configurationFiles = products("Configuration", of: "swift-configuration", wh
 /// Returns a module with the usual settings. `packageAccess: false` lets the compiler keep it to the public API.
 func library(
   _ name: String, _ dependencies: [Target.Dependency]..., in folder: String? = nil, exclude: [String] = [],
-  pages: [String] = [], packageAccess: Bool = true
+  embedded: [String] = [], packageAccess: Bool = true
 ) -> Target {
   .target(
     name: name, dependencies: dependencies.flatMap { $0 }, path: folder.map { "\($0)/\(name)" }, exclude: exclude,
-    resources: pages.map { .embedInCode("Page/\($0)") }, packageAccess: packageAccess, swiftSettings: settings)
+    resources: embedded.map { .embedInCode($0) }, packageAccess: packageAccess, swiftSettings: settings)
 }
 
 func program(_ name: String, _ dependencies: [Target.Dependency]..., path: String? = nil) -> Target {
@@ -172,7 +172,7 @@ let package = Package(
       "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
-      lifecycle, pages: pageFiles),
+      lifecycle, embedded: pageFiles.map { "Page/\($0)" } + ["Server/openapi.yaml"]),
     library(
       "ShoalGRPC", ["Shoal", "ShoalCore"], ["ShoalAdmin", "ShoalRecipes"].map { .target(name: $0, condition: tools) },
       products("SwiftProtobuf", of: "swift-protobuf", when: .when(traits: ["GRPC"])),
@@ -184,7 +184,7 @@ let package = Package(
       products("NIOHTTP2", of: "swift-nio-http2", when: tools), tls,
       products("ServiceLifecycle", of: "swift-service-lifecycle", when: tools), exclude: ["generate", "grpc", "shoal"]),
     library("ShoalSimulator", ["ShoalCore", "ShoalSecurity", "ShoalStore"]),
-    library("ShoalCharts", pages: ["page.html", "page.css", "page.js"]),
+    library("ShoalCharts", embedded: ["Page/page.html", "Page/page.css", "Page/page.js"]),
     program(
       "ShoalCLI", ["Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity"],
       ["CShoalSpawn"], arguments, logging),
@@ -258,7 +258,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       "SystemTests", shared,
       ["PlayedFaults", "ShoalActors", "ShoalAdmin", "ShoalBench", "ShoalCRDT", "ShoalOptions", "ShoalRaft"],
       ["MeshTestSupport", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"], testMetrics, nio, http, lifecycle,
-      testTracing,
+      testTracing, products("Yams", of: "Yams", when: tools),
       exclude: ["Field"]),
     tests(
       "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
@@ -268,7 +268,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
         "GRPC/operations",
       ].map {
         "\($0).py"
-      }),
+      } + ["alerts.yaml"]),
     program(
       "FieldProgram", shared, ["TestSupport", "ShoalActors", "ShoalRecipes"], path: "Tests/Support/FieldProgram"),
     program("FencingWorker", ["Shoal", "ShoalCore"], logging, path: "Tests/Support/FencingWorker"),

@@ -12,3 +12,6 @@ state: /var/lib/shoal/state
 
 # On all but the first servers, so that they never start a second cluster. Workers have "role: worker" instead.
 # join-only: true
+
+# A port with only metrics and probes, for a Prometheus on another machine.
+# metrics-address: 0.0.0.0:7949

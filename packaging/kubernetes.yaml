@@ -38,7 +38,7 @@ spec:
   template:
     metadata:
       labels: {app: shoal}
-      # Prometheus needs a token of role read for /metrics: see docs/operations/MONITORING.md.
+      # Prometheus needs a token of role read for /metrics, or SHOAL_METRICS_ADDRESS: see docs/operations/MONITORING.md.
     spec:
       terminationGracePeriodSeconds: 60
       # Otherwise Kubernetes injects SHOAL_* service variables, which look like agent settings.

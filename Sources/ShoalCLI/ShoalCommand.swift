@@ -53,8 +53,10 @@ struct ShoalCommand: AsyncParsableCommand {
       CommandGroup(
         name: "Store and lock",
         subcommands: [
-          GetCommand.self, SetCommand.self, RemoveCommand.self, EntriesCommand.self, LockCommand.self,
-          OnceCommand.self, PlacementCommand.self, ActorsCommand.self, BackupCommand.self, RestoreCommand.self,
+          GetCommand.self, SetCommand.self, RemoveCommand.self, EntriesCommand.self, StoresCommand.self,
+          TopicsCommand.self, LockCommand.self,
+          OnceCommand.self, LocksCommand.self, PlacementCommand.self, ActorsCommand.self, BackupCommand.self,
+          RestoreCommand.self,
         ]),
       CommandGroup(
         name: "Security",

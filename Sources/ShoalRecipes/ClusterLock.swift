@@ -36,6 +36,7 @@ public struct ClusterLock: Sendable {
   private let lease: Duration
   private let entry: LockEntry
   private let queue: WaitQueue
+  private let member: String
   private var clock: MeshClock { entry.clock }
 
   /// The locks under which each running body works.
@@ -54,6 +55,7 @@ public struct ClusterLock: Sendable {
     self.lease = max(.seconds(1), lease)
     entry = LockEntry(name, on: mesh)
     queue = WaitQueue(name, on: mesh)
+    member = mesh.memberName
   }
 
   /// Waits for the lock, runs `body`, and releases the lock.
@@ -73,8 +75,9 @@ public struct ClusterLock: Sendable {
       throw StoreError(
         .invalidInput, "this task holds the lock \(name) already, and would wait for itself; take it once")
     }
+    let start = entry.meters.now
     let turn = try await waitForTurn()
-    let holder = LockHolder.task(on: clock)
+    let holder = LockHolder.task(on: clock, of: member)
     let claim: Claim
     do {
       claim = Claim(try await entry.take(for: holder, lease: lease), clock: clock)
@@ -83,8 +86,10 @@ public struct ClusterLock: Sendable {
       // The lock may have been taken although the answer was lost, so it is released.
       clock.runtime.task { await giveBack(from: holder, turn) }
       try Task.checkCancellation()
+      entry.meters.note(.failed, of: .lock)
       throw error
     }
+    entry.meters.note(.lock, since: start)
     let work = clock.runtime.throwingTask {
       Self.held.withLock { $0[.current] = outer.union([queue]) }
       defer { Self.held.withLock { $0[.current] = nil } }
@@ -101,6 +106,7 @@ public struct ClusterLock: Sendable {
     }
     keeper.cancel()
     let isLost = claim.rest <= .zero
+    if isLost { entry.meters.note(.lost, of: .lock) }
     await giveBack(from: holder, turn)
     guard !isLost else { throw LockLostError(name: name) }
     return try result.get()

@@ -98,6 +98,20 @@ package final class JobDispatcher<Job: Codable & Sendable>: Sendable {
 }
 
 extension JobScheduler {
+  /// Begins a worker's lease anew.
+  ///
+  /// - Returns: the token that the worker has from now on; nil when it does not have the job any more.
+  package func renew(_ name: String, _ token: UInt64, for lease: Duration) async throws(StoreError) -> UInt64? {
+    do throws(StoreError) {
+      if let entry = try await plans.bytes.get(name), entry.version == token {
+        return try await plans.set(name, encoded: entry.value, dueAfter: lease, if: .hasVersion(token))
+      }
+    } catch {
+      guard error.code == .conditionFailed else { throw error }
+    }
+    return nil
+  }
+
   /// Notes that a worker has done a job. A repeated job is due again after its interval; any other job is forgotten.
   ///
   /// - Parameter span: time until the job is due again. With nil, the job's own interval applies.
@@ -107,9 +121,8 @@ extension JobScheduler {
     _ name: String, _ token: UInt64, dueAgainAfter span: Duration? = nil
   ) async throws(StoreError) -> Bool {
     guard let entry = try await plans.get(name), entry.version == token else { return false }
-    // The token is the version of the change by which the worker took the job. Its upper bits are the time of that
-    // change, in milliseconds since 1970.
-    let start = Duration.milliseconds(token >> 10)
+    // The token is the version of the write by which the worker took the job, or last renewed its lease.
+    let start = Duration(ofVersion: token)
     do throws(StoreError) {
       let next: Duration? =
         if let span { span } else { try entry.value.interval?.timeLeft(afterRunAt: start, by: clock) }
@@ -118,6 +131,7 @@ extension JobScheduler {
       } else {
         try await plans.remove(name, if: .hasVersion(token))
       }
+      if span == nil { plans.bytes.meters.note(.job, taking: clock.timeSince1970 - start) }
       return true
     } catch {
       guard error.code == .conditionFailed else { throw error }

@@ -24,11 +24,13 @@ package struct LeasedLock: Sendable {
 
   private let entry: LockEntry
   private let queue: WaitQueue
+  private let member: String
   private var clock: MeshClock { entry.clock }
 
   package init(_ name: String, on mesh: Mesh) {
     entry = LockEntry(name, on: mesh)
     queue = WaitQueue(name, on: mesh)
+    member = mesh.memberName
   }
 
   /// Takes the lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.
@@ -36,14 +38,16 @@ package struct LeasedLock: Sendable {
   /// Callers that wait at one member get the lock in the order in which they asked. A caller that times out in the
   /// queue still tries once, so that it can tell a held lock from a store that cannot be reached.
   ///
-  /// - Parameter wait: longest wait for other holders. Zero: tries once, without queueing.
+  /// - Parameters:
+  ///   - wait: longest wait for other holders. Zero: tries once, without queueing.
+  ///   - description: what operators see of the holder; without control characters.
   /// - Returns: nil when others had the lock all the time.
   /// - Throws: `StoreError` when the store could not be reached or is full; `CancellationError`.
-  package func take(for lease: Duration, waiting wait: Duration) async throws -> Grant? {
-    let end = clock.now + wait
+  package func take(for lease: Duration, waiting wait: Duration, as description: String? = nil) async throws -> Grant? {
+    let (start, end) = (entry.meters.now, clock.now + wait)
     let turn = wait > .zero ? try await queue.waitForTurn(atMost: (wait, clock)) : nil
     defer { turn?.end() }
-    let holder = LockHolder.client(on: clock)
+    let holder = LockHolder.client(on: clock, from: LockOrigin(member: member, description: description))
     let work = clock.runtime.throwingTask { try await entry.take(for: holder, lease: lease) }
     let limit = clock.runtime.task { if (try? await clock.sleep(until: end)) != nil { work.cancel() } }
     defer { limit.cancel() }
@@ -52,11 +56,18 @@ package struct LeasedLock: Sendable {
     } onCancel: {
       work.cancel()
     }
-    if !Task.isCancelled, case .success(let hold) = result { return Grant(hold.token, until: hold.end, by: clock) }
+    if !Task.isCancelled, case .success(let hold) = result {
+      entry.meters.note(.lock, since: start)
+      return Grant(hold.token, until: hold.end, by: clock)
+    }
     // The lock may have been taken although the answer was lost, so it is released.
     clock.runtime.task { _ = try? await entry.remove(for: holder, within: lease) }
     try Task.checkCancellation()
-    if case .failure(let error as StoreError) = result { throw error }
+    if case .failure(let error as StoreError) = result {
+      entry.meters.note(.failed, of: .lock)
+      throw error
+    }
+    entry.meters.note(.held, of: .lock)
     return nil
   }
 
@@ -64,13 +75,17 @@ package struct LeasedLock: Sendable {
   ///
   /// - Returns: nil when the holder has lost the lock.
   package func prolong(_ token: UInt64, by lease: Duration) async throws(StoreError) -> Grant? {
-    try await entry.prolong(for: .client(with: token), by: lease).map { Grant(token, until: $0, by: clock) }
+    let end = try await entry.prolong(for: .client(with: token), by: lease)
+    if end == nil { entry.meters.note(.lost, of: .lock) }
+    return end.map { Grant(token, until: $0, by: clock) }
   }
 
   /// Releases the lock.
   ///
   /// - Returns: whether the holder had it until now.
   package func release(_ token: UInt64) async throws(StoreError) -> Bool {
-    try await entry.remove(for: .client(with: token))
+    guard try await entry.remove(for: .client(with: token)) else { return false }
+    clock.runtime.task { try? await entry.removeNote(of: token) }
+    return true
   }
 }

@@ -16,12 +16,16 @@ struct LockEntry: Sendable {
 
   let name: String
   let entries: Store<String>
+  /// The origins of the clients that have renewed their locks.
+  let notes: Store<String>
 
   var clock: MeshClock { entries.bytes.clock }
+  var meters: CallMeters { entries.bytes.meters }
 
   init(_ name: String, on mesh: Mesh) {
     self.name = name
     entries = mesh.store("locks", of: String.self)
+    notes = mesh.store("shoal.locks.holders", of: String.self)
   }
 
   /// Waits until the lock is free, and takes it. Tries once even in a cancelled task.
@@ -43,7 +47,7 @@ struct LockEntry: Sendable {
         }
         let asked = clock.now
         let condition = entry.map { StoreCondition.hasVersion($0.version) } ?? .isAbsent
-        let token = try await entries.set(name, holder.text, expiresAfter: lease, if: condition)
+        let token = try await entries.set(name, holder.firstValue, expiresAfter: lease, if: condition)
         // After a late answer the lease is nearly over, so it is renewed before the holder begins.
         if clock.now - asked < lease / 2 { return Hold(token: token, end: Self.end(of: lease, from: asked)) }
       } catch let error as StoreError {
@@ -88,13 +92,33 @@ struct LockEntry: Sendable {
       let asked = clock.now
       do throws(StoreError) {
         guard let entry = try await entries.get(name), holder.has(entry) else { return nil }
-        try await entries.set(name, holder.text, expiresAfter: lease, if: .hasVersion(entry.version))
+        try await entries.set(name, holder.value(renewing: entry), expiresAfter: lease, if: .hasVersion(entry.version))
+        if holder.token != nil { clock.runtime.task { try? await keepNote(of: LockOrigin(entry), for: lease) } }
         return Self.end(of: lease, from: asked)
       } catch {
         // Another request of this holder may have renewed the entry just before.
         guard error.code == .conditionFailed else { throw error }
       }
     }
+  }
+
+  /// Keeps a client's origin for another lease, and a little longer. The lock does not depend on it.
+  ///
+  /// - Parameter origin: what the lock's entry said before the renewal.
+  private func keepNote(of origin: LockOrigin, for lease: Duration) async throws(StoreError) {
+    let former = try await notes.get(name)
+    let noted = former.map(LockOrigin.init)
+    guard let kept = origin.member == nil ? noted : origin, kept.token == origin.token,
+      noted?.token ?? 0 <= origin.token ?? 0
+    else { return }
+    try await notes.set(
+      name, kept.note, expiresAfter: lease + .seconds(1), if: former.map { .hasVersion($0.version) } ?? .isAbsent)
+  }
+
+  /// Removes the note on a client that has released the lock.
+  func removeNote(of token: UInt64) async throws(StoreError) {
+    guard let note = try await notes.get(name), LockOrigin(note).token == token else { return }
+    try await notes.remove(name, if: .hasVersion(note.version))
   }
 
   /// Removes the lock's entry if this holder has set it.
@@ -112,32 +136,5 @@ struct LockEntry: Sendable {
         guard error.code == .conditionFailed else { throw error }
       }
     }
-  }
-}
-
-/// The identity of a lock's holder, by which the holder recognises its own entry.
-struct LockHolder: Sendable {
-  private static let newClient = "new client "
-
-  /// The value that this holder writes into the lock's entry.
-  let text: String
-  /// The version of the entry by which a client took the lock; nil for a holder that is known by its text alone.
-  private let token: UInt64?
-
-  /// Identifies a task on a member as a holder.
-  static func task(on clock: MeshClock) -> LockHolder {
-    LockHolder(text: "\(clock.runtime.randomNumber())", token: nil)
-  }
-
-  /// Identifies a program outside of the cluster that asks for a lock and has no token yet.
-  static func client(on clock: MeshClock) -> LockHolder {
-    LockHolder(text: "\(newClient)\(clock.runtime.randomNumber())", token: nil)
-  }
-
-  /// Identifies the program that got this token when it took the lock. Any member recognises it, also after a restart.
-  static func client(with token: UInt64) -> LockHolder { LockHolder(text: "client \(token)", token: token) }
-
-  func has(_ entry: StoredValue<String>) -> Bool {
-    entry.value == text || entry.version == token && entry.value.hasPrefix(Self.newClient)
   }
 }

@@ -16,6 +16,8 @@ struct AccessRuleTests {
       ("GET", "/v1/keys", AccessRole.read), ("POST", "/v1/drain", .operate),
       ("POST", "/v1/members/{name}/messages", .operate),
       ("POST", "/v1/members/{name}/evict", .admin), ("GET", "/v1/stores/{store}/entries/{key}", .operate),
+      ("GET", "/v1/locks", .operate), ("GET", "/v1/locks/{name}", .operate), ("GET", "/v1/stores", .operate),
+      ("GET", "/v1/topics", .operate), ("POST", "/v1/jobs/{scheduler}/{id}/renew", .operate),
       ("PUT", "/v1/locks/{name}", .operate), ("POST", "/v1/limits/{name}/take", .operate),
       ("PUT", "/v1/jobs/{scheduler}/{id}", .operate), ("GET", "/v1/stores/{store}/changes", .operate),
       ("POST", "/v1/keys", .admin), ("POST", "/v1/leave", .admin),

@@ -5,6 +5,27 @@ import Testing
 
 /// Jobs that workers outside of the cluster ask members for.
 @Suite(.timeLimit(.minutes(20))) struct JobDispatcherTests {
+  @Test("a worker keeps its job while it renews the lease at any member, and no longer")
+  func renewal() async throws {
+    try await withStores(3, copies: 3) { cluster in
+      let jobs = cluster.members.map { JobScheduler("mails", on: $0, of: Int.self) }
+      let dispatcher = JobDispatcher(jobs[0])
+      try await jobs[0].schedule("long", 7)
+      var token = try #require(try await dispatcher.take(for: .seconds(10), waiting: .seconds(30))).token
+      for turn in 0..<6 {
+        #expect(try await dispatcher.take(for: .seconds(10), waiting: .seconds(6)) == nil)
+        let next = try #require(try await jobs[turn % 3].renew("long", token, for: .seconds(10)))
+        #expect(next > token)
+        token = next
+      }
+      let other = try #require(try await dispatcher.take(for: .seconds(10), waiting: .seconds(30)))
+      #expect(other.job == 7)
+      #expect(try await jobs[1].renew("long", token, for: .seconds(10)) == nil)
+      #expect(try await jobs[1].finish("long", other.token))
+      #expect(try await jobs[1].renew("long", other.token, for: .seconds(10)) == nil)
+    }
+  }
+
   @Test("each due job goes to one of many workers, and is done once")
   func oneWorker() async throws {
     try await withStores(3, copies: 3) { cluster in

@@ -5,6 +5,42 @@ import Testing
 
 /// Cluster locks of programs that are no members, and ask any member for them.
 @Suite(.timeLimit(.minutes(20))) struct LeasedLockTests {
+  @Test("every member tells who holds a lock and since when, through renewals at other members")
+  func holders() async throws {
+    try await withStores(3, copies: 3) { cluster in
+      let (locks, clock) = (cluster.members.map { LeasedLock("job", on: $0) }, cluster[0].clock)
+      let grant = try #require(try await locks[1].take(for: .seconds(10), waiting: .seconds(30), as: "backup.sh"))
+      let taken = clock.timeSince1970
+      let task = cluster.task {
+        try await ClusterLock("task", on: cluster[2]).withLock { _ in try await clock.sleep(for: .seconds(600)) }
+      }
+      for turn in 0..<12 {
+        try await cluster.run(for: .seconds(4))
+        let held = try await LockStatus.all(on: cluster[turn % 3])
+        #expect(held.map(\.name) == ["job", "task"])
+        #expect(held.map(\.origin.member) == [1, 2].map { cluster[$0].myself.name })
+        #expect(held.map(\.origin.description) == ["backup.sh", nil])
+        #expect(held.allSatisfy { $0.since.map { (taken - .seconds(1)...taken + .seconds(1)).contains($0) } == true })
+        _ = try #require(try await locks[turn % 3].prolong(grant.token, by: .seconds(10)))
+      }
+      task.cancel()
+      // Members of 0.5 renew and release a lock only by this exact value.
+      let entries = cluster[0].store("locks", of: String.self)
+      #expect(try await entries.get("job")?.value == "client \(grant.token)")
+      #expect(try await locks[0].release(grant.token))
+      #expect(try await LockStatus.named("job", on: cluster[0]) == nil)
+      let notes = cluster[0].store("shoal.locks.holders", of: String.self)
+      try await cluster.run(for: .seconds(1))
+      #expect(try await notes.get("job") == nil)
+      // The next holder, at a member of 0.5, does not inherit a note that was left behind.
+      try await notes.set("job", "\t\(grant.token)\tnode-1\tbackup.sh")
+      let next = try await entries.set("job", "new client 7")
+      let origin = try await LockStatus.named("job", on: cluster[0])?.origin
+      #expect(origin?.token == next && origin?.description == nil)
+      #expect(try await locks[0].prolong(next, by: .seconds(10)) != nil)
+    }
+  }
+
   @Test("programs outside of the cluster and tasks of members are mutually exclusive, each with a higher token")
   func exclusion() async throws {
     try await withStores(3, copies: 3) { cluster in

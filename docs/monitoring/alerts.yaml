@@ -107,3 +107,48 @@ groups:
         annotations:
           summary: Some partitions are under-replicated.
           action: Run "shoal placement"; the coordinator's log names the members that fail to copy their partitions.
+      - alert: ShoalDegraded
+        expr: max by (job) (shoal_health) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster's health has been degraded for 15 minutes.
+          action: Run "shoal status" at any agent; it names the cause and the next step.
+      - alert: ShoalVoterMarginLost
+        expr: >-
+          max by (job) (shoal_voters_alive) < max by (job) (shoal_voters)
+          and max by (job) (shoal_voters_alive) - 1 <= max by (job) (shoal_voters) / 2
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Voters are down, and the quorum would not survive another failure.
+          action: Run "shoal coordinator" to see which ones, and start them. Restart no other server meanwhile.
+      - alert: ShoalStoreNearlyFull
+        expr: shoal_store_bytes / shoal_store_limit_bytes > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The stores of {{ $labels.instance }} use over 90 % of their memory.
+          action: Run "shoal stores" to see the largest, then remove entries, raise --store-limit or add members. A cache that evicts may stay full.
+      - alert: ShoalStoreFull
+        expr: sum by (job) (increase(shoal_store_call_errors_total{reason="full"}[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Writes are refused, because a member's memory for stores is full.
+          action: Run "shoal stores" to see the largest, then remove entries, raise --store-limit or add members.
+      - alert: ShoalStoreCallsFail
+        expr: >-
+          sum by (job) (rate(shoal_store_call_errors_total{reason=~"unavailable|timeout"}[5m]))
+          > 0.01 * sum by (job) (rate(shoal_store_call_seconds_count[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Over 1 % of store calls get no answer from the key's owner.
+          action: Run "shoal status", and "shoal incident" for the cause.
+      - alert: ShoalDiskSlow
+        expr: histogram_quantile(0.99, rate(shoal_disk_sync_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The p99 of disk syncs at {{ $labels.instance }} is above 0.5 s.
+          action: Check its disk and what else uses it. Writes wait for it, and after 2 s the disk counts as failed.

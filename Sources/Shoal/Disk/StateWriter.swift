@@ -10,6 +10,7 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
   private unowned let owner: any StateWriterDelegate
   private let eventLoop: any EventLoop
   private let logger: Logger
+  private let meters: CallMeters
   /// A text for the log: what the member cannot do while the disk fails.
   private let consequence: String
   private let save: @Sendable (Content) throws -> Void
@@ -52,6 +53,8 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
     self.release = release
     self.close = close
     (eventLoop, logger) = (owner.reporter.eventLoop, owner.reporter.logger)
+    meters = owner.reporter.meters
+    meters.enable(.diskSync)
     released = eventLoop.makePromise()
     thread = owner.reporter.runtime.disk.makeThread()
   }
@@ -96,9 +99,11 @@ final class StateWriter<Content: Sendable>: @unchecked Sendable {
     waiting = nil
     writingSince = eventLoop.now
     watch()
+    let start = meters.now
     let writing = thread.run(on: eventLoop) { [save] in try save(content) }
     writing.assumeIsolated().whenComplete { [self] result in
       writingSince = nil
+      meters.note(.diskSync, since: start, failure: (try? result.get()) == nil ? .failed : nil)
       guard !isStopped else { return end() }
       switch result {
       case .success:

@@ -25,8 +25,8 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + loadMetrics + checkMetrics + layers.all.flatMap(\.metrics)
-      + identityMetrics + [
+    return byStatus + byDistance + loadMetrics + checkMetrics + voterMetrics + layers.all.flatMap(\.metrics)
+      + identityMetrics + meters.errors + [
         MeshMetric(
           "members_silent", .gauge, "Live members that are not responding to messages.",
           Double(living.count { $0.status == .alive && !$0.isResponsive })),
@@ -75,12 +75,32 @@ extension Mesh {
           "Message connections closed for a fault, such as invalid data from the peer or both sides connecting at once.",
           Double(faults)
         ),
+        MeshMetric(
+          "no_coordinator_seconds", .counter, "Seconds for which this member has followed no coordinator.",
+          times.secondsWithoutCoordinator(until: meters.now)),
         MeshMetric("timers", .counter, "Timers that fired in this process.", Double(times.timers)),
       ]
       + counted.filter { $0.name != "clients" && !$0.name.hasPrefix(faultPrefix) && !$0.name.hasPrefix(distancePrefix) }
       .map { name, value in
         MeshMetric(name, .counter, MetricHelpTexts.texts[name] ?? name, Double(value))
       }
+  }
+
+  /// The durations of store calls, requests, locks, jobs, disk syncs and HTTP requests. `metrics` has their errors.
+  ///
+  /// If the process has chosen a backend for swift-metrics, each duration also goes to a timer of the same name there.
+  public var histograms: [MeshHistogram] { meters.histograms }
+
+  package var meters: CallMeters { driver.reporter.meters }
+
+  private var voterMetrics: [MeshMetric] {
+    let seats = seats
+    return [
+      MeshMetric("voters", .gauge, "Voters of the quorum; 0 without a quorum.", Double(seats.count)),
+      MeshMetric(
+        "voters_alive", .gauge, "Voters that are up, as this member sees them.", Double(seats.count(where: \.isPresent))
+      ),
+    ]
   }
 
   private var checkMetrics: [MeshMetric] {

@@ -21,6 +21,8 @@ public final class Mesh: MessageSender {
   public var clusterUID: String? { driver.read { $0.clusterUID }?.description }
   /// This member's clock. Code that sleeps and measures with it runs in virtual time in a `TestCluster`.
   public var clock: MeshClock { driver.runtime.clock }
+  /// This member's name. Unlike `myself`, it takes no lock.
+  package var memberName: String { driver.identity.name }
   let outlet: MessageOutlet
   let driver: EngineDriver
   let layers: MemberFeatureLayers
@@ -48,7 +50,8 @@ public final class Mesh: MessageSender {
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
       },
       isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
-      failedCalls: RecentlyFailedPeers(driver.runtime), receiver: driver.messages.receiver)
+      failedCalls: RecentlyFailedPeers(driver.runtime), receiver: driver.messages.receiver, meters: reporter.meters)
+    reporter.meters.enable(.request)
   }
 
   // MARK: What this member knows now

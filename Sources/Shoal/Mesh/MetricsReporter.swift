@@ -24,6 +24,7 @@ final class MetricsReporter: @unchecked Sendable {
     let factory = factory ?? MetricsSystem.factory
     guard !(factory is NOOPMetricsHandler) else { return }
     let reporter = MetricsReporter(factory, node: mesh.myself.name)
+    mesh.meters.report(to: factory, node: reporter.node)
     mesh.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: interval) { task in
       reporter.report(mesh.metrics)
       if mesh.phase == .stopped { task.cancel() }

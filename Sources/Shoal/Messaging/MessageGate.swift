@@ -157,7 +157,7 @@ final class MessageGate: Sendable {
         let error = enqueue(draft, number: number, timeout: timeout, deadline: deadline) { state in
           state.requests[number] = PendingRequest(
             peer: draft.peer, timeout: timeout, correlation: draft.correlation ?? CorrelationID(high: 0, low: number),
-            isInternal: draft.name.hasPrefix("shoal/"), continuation: continuation)
+            isInternal: Draft.isInternal(draft.name), continuation: continuation)
         }
         if let error { continuation.resume(returning: .failure(error)) }
         if Task.isCancelled { abandon(number) { _ in .cancelled } }

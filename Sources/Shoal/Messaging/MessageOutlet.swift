@@ -13,6 +13,8 @@ struct MessageOutlet: Sendable {
   var firstRelease = LegacyVersionMembers()
   let failedCalls: RecentlyFailedPeers
   let receiver: MessageReceiver
+  /// Nil for a client, which has no metrics.
+  var meters: CallMeters?
 
   /// Most one-way messages are accepted at once. They then skip the asynchronous calls, which cost more than the rest.
   @inline(__always)
@@ -47,7 +49,14 @@ struct MessageOutlet: Sendable {
       }
       message.timeout = end.map { max(.zero, $0 - clock.now) }
     }
-    var draft = try draft(message)
+    var draft: MessageGate.Draft
+    do { draft = try self.draft(message) } catch {
+      if message.timeout != nil, !MessageGate.Draft.isInternal(message.options.name ?? "") {
+        meters?.note(.request, taking: .zero)
+        meters?.note(.unavailable, of: .request)
+      }
+      throw error
+    }
     guard let span = begin(&draft) else { return try await deliver(draft, message) }
     defer { span.end() }
     do throws(MessageError) { return try await deliver(draft, message) } catch {
@@ -61,7 +70,10 @@ struct MessageOutlet: Sendable {
     -> [UInt8]
   {
     if let timeout = message.timeout {
+      let start = MessageGate.Draft.isInternal(draft.name) ? nil : meters?.now
+      defer { if let start { meters?.note(.request, since: start) } }
       do throws(MessageError) { return try await gate.ask(draft, timeout: timeout) } catch {
+        if start != nil, let failure = error.meteredFailure { meters?.note(failure, of: .request) }
         failedCalls.note(error, of: draft.peer)
         throw error
       }
@@ -113,5 +125,22 @@ struct MessageOutlet: Sendable {
       correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
       name: options.name.map { firstRelease.name($0, at: message.receiver) } ?? "",
       payload: message.bytes)
+  }
+}
+
+extension MessageGate.Draft {
+  /// Whether a message's name is one of Shoal's own.
+  static func isInternal(_ name: String) -> Bool { name.utf8.starts(with: "shoal/".utf8) }
+}
+
+extension MessageError {
+  /// The reason under which a failed request is counted; nil if its caller has cancelled it.
+  fileprivate var meteredFailure: MeteredCall.Failure? {
+    switch code {
+    case .cancelled: nil
+    case .timedOut: .timeout
+    case .notMember, .refused, .outboxFull, .leaving, .notDelivered, .stopped, .unknown, .noCoordinator: .unavailable
+    case .remoteFailure, .noHandler, .tooLong, .badTopic, .notEncodable, .notDecodable: .failed
+    }
   }
 }

@@ -8,6 +8,7 @@ final class Reporter: @unchecked Sendable {
   let runtime: any NodeRuntime
   let logger: Logger
   let debug: DebugLog
+  let meters: CallMeters
   private(set) var counters = TransportCounters()
   private var logLimiter = LogRateLimiter()
 
@@ -20,6 +21,7 @@ final class Reporter: @unchecked Sendable {
     for (key, value) in metadata { logger[metadataKey: key] = value }
     (self.logger, self.runtime, self.eventLoop) = (logger, runtime, eventLoop)
     debug = DebugLog(logger, runtime: runtime)
+    meters = CallMeters(runtime)
   }
 
   func count(_ change: (inout TransportCounters) -> Void) { change(&counters) }

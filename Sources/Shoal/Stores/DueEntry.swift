@@ -1,5 +1,6 @@
 import Logging
 import ServiceLifecycle
+import ShoalCore
 public import ShoalStore
 import Synchronization
 
@@ -152,9 +153,12 @@ extension Store {
       group.addTask { .kept(await keep(due, token, hold)) }
       group.addTask {
         await hold.waitForEnd(on: bytes.clock)
+        if !Task.isCancelled { bytes.meters.note(.lost, of: .job) }
         return .lost
       }
       group.addTask {
+        let start = bytes.meters.now
+        defer { bytes.meters.note(.job, since: start) }
         do {
           return .worked(next: try await body(DueEntry(key: due.key, value: value, token: token)))
         } catch {
@@ -162,6 +166,7 @@ extension Store {
           bytes.driver.reporter.logger.log(
             level: Task.isCancelled ? .info : .error, "the handler of a scheduled store entry failed; retrying soon",
             metadata: metadata)
+          if !Task.isCancelled { bytes.meters.note(.failed, of: .job) }
           return .failed
         }
       }

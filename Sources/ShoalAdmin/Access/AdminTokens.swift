@@ -8,6 +8,9 @@ package struct AdminTokens: Sendable {
   /// Accepts one token, whose holder may do everything.
   package init(_ token: AdminToken) { entries = [(.role(.admin), token)] }
 
+  /// These tokens, and one more whose holder may do everything.
+  func adding(_ token: AdminToken) -> AdminTokens { AdminTokens(entries: entries + [(.role(.admin), token)]) }
+
   /// Longest token file, in bytes. Longer ones are refused.
   private static let maximumBytes = 65_536
 

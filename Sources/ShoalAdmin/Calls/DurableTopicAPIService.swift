@@ -19,6 +19,11 @@ package struct DurableTopicAPIService: Sendable {
     return DurableTopic(name, on: mesh, of: [UInt8].self)
   }
 
+  func list() async throws -> TopicListReport {
+    try mesh.requireJoined()
+    return TopicListReport(topics: try await DurableTopics.names(on: mesh))
+  }
+
   package func status(of name: String) async throws -> TopicStatus {
     guard let status = try await topic(name).status() else {
       throw AdminFailure(.notFound, "There is no durable topic \(name); publish to it, or set its retention.")

@@ -60,12 +60,25 @@ package final class JobAPIService: Sendable {
   ///
   /// - Throws: `AdminFailure` when the worker does not have the job any more; `StoreError`.
   package func finish(_ id: String, of list: String, _ token: UInt64) async throws {
-    guard try await scheduler(list).finish(id, token) else {
-      throw AdminFailure(
-        .refused,
-        "The worker with fencing token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
-      )
+    guard try await scheduler(list).finish(id, token) else { throw lost(id, token) }
+  }
+
+  /// Begins a job's lease anew, and returns the worker's next token.
+  ///
+  /// - Throws: `AdminFailure` when the worker does not have the job any more; `StoreError`.
+  func renew(_ id: String, of list: String, _ token: UInt64, for lease: Duration?) async throws -> UInt64 {
+    guard let next = try await scheduler(list).renew(id, token, for: lease ?? Self.standardLease) else {
+      throw lost(id, token)
     }
+    return next
+  }
+
+  private func lost(_ id: String, _ token: UInt64) -> AdminFailure {
+    mesh.meters.note(.lost, of: .job)
+    return AdminFailure(
+      .refused,
+      "The worker with fencing token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
+    )
   }
 
   private func scheduler(_ list: String) throws(AdminFailure) -> JobScheduler<ValidatedJobJSON> {

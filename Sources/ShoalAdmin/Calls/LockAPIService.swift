@@ -11,6 +11,8 @@ package final class LockAPIService: Sendable {
   private static let standardLease = Duration.seconds(10)
   /// Shortest and longest lease of a lock, in seconds. Others are refused.
   package static let leases = 1...86_400
+  /// Bytes that are kept of a holder's description.
+  private static let holderLimit = 200
 
   private let mesh: Mesh
   /// Whether a holder was told that the cluster has no quorum. Only the first is told, so that cron sends one mail.
@@ -20,9 +22,13 @@ package final class LockAPIService: Sendable {
 
   /// Takes a lock, or waits until it is free. When the calling task is cancelled, the lock is not kept.
   ///
+  /// - Parameter holder: what operators see of the client. It is cut to `holderLimit`.
   /// - Throws: `AdminFailure` when others had the lock all the time; `StoreError`; `CancellationError`.
-  package func take(_ name: String, for lease: Duration?, waiting wait: Duration) async throws -> LockReport {
-    guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait) else {
+  package func take(_ name: String, for lease: Duration?, waiting wait: Duration, as holder: String? = nil) async throws
+    -> LockReport
+  {
+    let holder = holder.map { TerminalText.line(TerminalText.beginning(of: Array($0.utf8), limit: Self.holderLimit)) }
+    guard let grant = try await lock(name).take(for: lease ?? Self.standardLease, waiting: wait, as: holder) else {
       throw AdminFailure(.locked, "The lock \(name) is held by another client.")
     }
     var report = LockReport(grant)
@@ -52,6 +58,20 @@ package final class LockAPIService: Sendable {
   /// - Throws: `AdminFailure` when the holder has lost the lock before; `StoreError`.
   package func release(_ name: String, _ token: UInt64) async throws {
     guard try await lock(name).release(token) else { throw lost(name, token) }
+  }
+
+  func list() async throws -> LockListReport {
+    try mesh.requireJoined()
+    return LockListReport(locks: try await LockStatus.all(on: mesh).map(HeldLockReport.init))
+  }
+
+  /// - Throws: `AdminFailure` when the lock is free; `StoreError`.
+  func status(of name: String) async throws -> HeldLockReport {
+    try mesh.requireJoined()
+    guard let lock = try await LockStatus.named(name, on: mesh) else {
+      throw AdminFailure(.notFound, "The lock \(name) is free.")
+    }
+    return HeldLockReport(lock)
   }
 
   private func lock(_ name: String) throws(AdminFailure) -> LeasedLock {

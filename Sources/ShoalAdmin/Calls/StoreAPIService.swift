@@ -22,19 +22,23 @@ package struct StoreAPIService: Sendable {
     return store
   }
 
-  /// One page of the entries of a store, without their values.
+  /// One page of the entries of a store.
   ///
   /// - Parameter size: maximum number of entries. Nil: as many as fit, sorted by key.
   package func page(
-    of store: ByteStore, under prefix: String, size: Int?, token: String?
+    of store: ByteStore, under prefix: String, size: Int?, token: String?, withValues: Bool = false
   ) async throws(StoreError) -> StoreEntryListReport {
-    let page = try await listing(of: store, under: prefix).page(size: size, byteLimit: Self.pageBytes, token: token)
+    let page = try await listing(of: store, under: prefix, withValues: withValues).page(
+      size: size, byteLimit: Self.pageBytes, token: token)
     return StoreEntryListReport(entries: page.items.map(StoreEntryListReport.Entry.init), nextPageToken: page.nextToken)
   }
 
   /// The beginning of a list of all entries, sorted by key. Only a part of the list is in memory at a time.
-  func firstBatch(of store: ByteStore, under prefix: String) async throws(StoreError) -> StoreEntryListPage {
-    try await batch(of: listing(of: store, under: prefix), after: nil, byteLimit: Self.batchBytes)
+  func firstBatch(of store: ByteStore, under prefix: String, withValues: Bool) async throws(StoreError)
+    -> StoreEntryListPage
+  {
+    try await batch(
+      of: listing(of: store, under: prefix, withValues: withValues), after: nil, byteLimit: Self.batchBytes)
   }
 
   private func batch(of listing: Listing, after token: String?, byteLimit: Int) async throws(StoreError)
@@ -49,11 +53,12 @@ package struct StoreAPIService: Sendable {
     return batch
   }
 
-  fileprivate typealias Listing = StoreEntryPaginator<(bytes: Int32, timeLeft: Double?)>
+  fileprivate typealias Listing = StoreEntryPaginator<(bytes: Int32, timeLeft: Double?, value: [UInt8]?)>
 
-  private func listing(of store: ByteStore, under prefix: String) -> Listing {
+  private func listing(of store: ByteStore, under prefix: String, withValues: Bool) -> Listing {
     Listing(of: store, under: prefix) { entry in
-      ((Int32(clamping: entry.value.count), entry.timeLeft.map { $0 / .seconds(1) }), bytes: 0)
+      let value = withValues ? entry.value : nil
+      return ((Int32(clamping: entry.value.count), entry.timeLeft.map { $0 / .seconds(1) }, value), value?.count ?? 0)
     }
   }
 }
@@ -70,6 +75,9 @@ struct StoreEntryListPage: Sendable {
 extension StoreEntryListReport.Entry {
   fileprivate init(_ item: StoreAPIService.Listing.Item) {
     self.init(key: item.key, version: item.version, bytes: Int(item.digest.bytes), timeLeft: item.digest.timeLeft)
+    guard let value = item.digest.value else { return }
+    text = String(validating: value, as: UTF8.self)
+    base64 = text == nil ? TerminalText.base64(value) : nil
   }
 }
 #endif

@@ -19,6 +19,36 @@ package struct LockReport: Codable, Sendable, Hashable {
   }
 }
 
+/// `GET /v1/locks/{name}`: who holds a lock. Holders at members of 0.5 leave fewer fields.
+package struct HeldLockReport: Codable, Sendable, Hashable {
+  package var name: String
+  package var token: UInt64?
+  /// When the lock was taken, in milliseconds since 1970.
+  package var since: UInt64?
+  /// The member at which the lock was taken.
+  package var member: String?
+  /// What the client has said about itself.
+  package var holder: String?
+  /// Seconds until others can take the lock, unless it is renewed.
+  package var timeLeft: Double?
+
+  init(_ lock: LockStatus) {
+    (name, token, member, holder) = (lock.name, lock.origin.token, lock.origin.member, lock.origin.description)
+    since = lock.since.map { UInt64(($0 / .milliseconds(1)).rounded()) }
+    timeLeft = lock.timeLeft.map { $0 / .seconds(1) }
+  }
+}
+
+/// `GET /v1/locks`: the locks that are held, sorted by name.
+package struct LockListReport: Codable, Sendable, Hashable {
+  package var locks: [HeldLockReport]
+}
+
+/// `GET /v1/topics`: the names of the durable topics, sorted.
+package struct TopicListReport: Codable, Sendable, Hashable {
+  package var topics: [String]
+}
+
 /// Answer to `POST /v1/limits/{name}/take`: whether a use is within the limit.
 package struct RateLimitDecisionReport: Codable, Sendable, Hashable {
   /// Whether the limit allows the use, which is then counted.

@@ -1,5 +1,12 @@
 #if Tools
-/// The entries of a store, without their values. Answer to `GET /v1/stores/{store}/entries`.
+package import Shoal
+
+/// `GET /v1/stores`: the stores that have entries, sorted by name.
+package struct StoreListReport: Codable, Sendable, Hashable {
+  package var stores: [StoreSummary]
+}
+
+/// The entries of a store. Answer to `GET /v1/stores/{store}/entries`.
 package struct StoreEntryListReport: Codable, Sendable, Hashable {
   package struct Entry: Codable, Sendable, Hashable {
     package var key: String
@@ -8,6 +15,10 @@ package struct StoreEntryListReport: Codable, Sendable, Hashable {
     package var bytes: Int
     /// How long the entry stays, in seconds. Absent in JSON for an entry that stays for ever.
     package var timeLeft: Double?
+    /// The value, if the request has asked for it and it is UTF-8.
+    package var text: String?
+    /// The value, if the request has asked for it and it is not UTF-8.
+    package var base64: String?
   }
 
   /// The entries. A whole list is sorted by key.

@@ -1,9 +1,10 @@
 #if Tools
+import Logging
 package import NIOSSL
 
 /// The tokens and certificates of an HTTP API, from files that may change while it is served.
 package struct AdminAccess: Sendable {
-  /// The token that was generated for this server; nil if an operator gave tokens.
+  /// The token that was generated for this server; nil if only an operator's tokens count.
   let drawn: AdminToken?
   /// The tokens that are accepted now.
   let tokens: @Sendable () -> AdminTokens
@@ -22,14 +23,37 @@ package struct AdminAccess: Sendable {
     }
     if let file = configuration.tokenFile {
       let read = try WatchedFiles([file], logger: logger) { () throws(AdminError) in try AdminTokens.read(from: file) }
-      drawn = nil
-      tokens = { read.current }
+      // An agent at one address of the machine must not replace the token of another one at loopback.
+      let isLocal = ["127.0.0.1", "localhost", "0.0.0.0", "::", "::1"].contains(configuration.address.host)
+      let local = configuration.hasLocalToken && isLocal ? AdminToken.random() : nil
+      drawn = local
+      tokens = { local.map(read.current.adding) ?? read.current }
       return
     }
     try configuration.requireTokens(for: "the HTTP API", at: configuration.address)
     let token = AdminToken.random()
     drawn = token
     tokens = { AdminTokens(token) }
+  }
+
+  /// Writes the generated token where commands find it, and returns the file; nil if there is none.
+  ///
+  /// - Throws: `.noToken` when the only token cannot be written.
+  func writeToken(forPort port: UInt16) throws(AdminError) -> String? {
+    guard let drawn else { return nil }
+    let file = configuration.tokenPath(port)
+    // An operator may have put the token file there, or a copy of a token, so that commands find it.
+    if configuration.tokenFile != nil, let present = (try? AdminTokens.read(from: file))?.strongest,
+      !tokens().grants(for: present.bearer).isEmpty
+    {
+      return nil
+    }
+    do { try drawn.write(to: file) } catch {
+      guard configuration.tokenFile != nil else { throw error }
+      configuration.logger.notice("local commands need --token-file", metadata: ["reason": "\(error)"])
+      return nil
+    }
+    return file
   }
 
   /// Returns a function that makes the guard for an address of this process. Each guard has the tokens that are

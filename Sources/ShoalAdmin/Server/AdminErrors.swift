@@ -15,15 +15,21 @@ final class AdminErrors: RouterMiddleware {
   ) async throws -> Response {
     do {
       return try await next(request, context)
-    } catch let failure as AdminFailure {
-      return try Self.answer(failure)
-    } catch let error as StoreError {
-      return try Self.answer(AdminFailure(error))
-    } catch let error as BackupError {
-      return try Self.answer(AdminFailure(error))
     } catch let error as HTTPError where error.status == .notFound {
       let message = "There is no \(request.method) \(request.uri.path) here, but \(routes.withLock { $0 })."
       return try Self.answer(AdminFailure(.notFound, message))
+    } catch {
+      return try Self.answer(try Self.failure(of: error))
+    }
+  }
+
+  /// Returns the failure that a client is told of, or throws an error that has none.
+  static func failure(of error: any Error) throws -> AdminFailure {
+    switch error {
+    case let failure as AdminFailure: failure
+    case let error as StoreError: AdminFailure(error)
+    case let error as BackupError: AdminFailure(error)
+    default: throw error
     }
   }
 

@@ -19,7 +19,7 @@ enum AdminRoutes {
     let router = Router(options: .autoGenerateHeadEndpoints)
     let errors = AdminErrors()
     router.add(middleware: errors)
-    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets))
+    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets, meters: mesh.meters))
     MemberListRoute(mesh: mesh).add(to: router)
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)
@@ -56,6 +56,12 @@ enum AdminRoutes {
       try QueryParameters(of: request)
       return try answer(["role": try makeGuard().role(of: request.headers[.authorization]).rawValue])
     }
+    router.get("v1/openapi.yaml") { request, _ in
+      try QueryParameters(of: request)
+      return Response(
+        status: .ok, headers: [.contentType: "application/yaml"],
+        body: ResponseBody(byteBuffer: ByteBuffer(bytes: PackageResources.openapi_yaml)))
+    }
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
     EventRoutes(feed: calls.feed).add(to: router)
     MemberDetailRoutes(mesh: mesh).add(to: router)
@@ -72,16 +78,38 @@ enum AdminRoutes {
     JobRoutes(jobs: calls.jobs).add(to: router)
     DurableTopicRoutes(topics: calls.topics).add(to: router)
     MessageRoutes(calls: calls).add(to: router)
-    let routes = router.routes.filter { $0.method != .head }.map { "\($0.method) \($0.path)" }.sorted()
+    let routes = list(router)
     errors.routes.withLock { $0 = routes.joined(separator: ", ") }
     return router
+  }
+
+  static func list(_ router: Router<BasicRequestContext>) -> [String] {
+    router.routes.filter { $0.method != .head }.map { "\($0.method) \(route("\($0.path)"))" }.sorted()
+  }
+
+  /// A route as the manual writes it. A key may contain slashes, so the router has `**` for it.
+  static func route(_ path: String) -> String {
+    path.utf8.last == UInt8(ascii: "*") ? path.dropLast(2) + "{key}" : path
+  }
+
+  /// Reads the key at the end of a path.
+  static func key(of request: Request, in context: BasicRequestContext) throws -> String {
+    let parts = context.parameters.getCatchAll()
+    // The router skips empty parts, which would make different keys equal.
+    guard parts.count == 1 || !request.uri.path.contains("//") && !request.uri.path.hasSuffix("/") else {
+      throw AdminFailure(.invalid, "The path has an empty part; write a key's first, last or doubled slash as %2F.")
+    }
+    return try decoded(parts.joined(separator: "/"))
   }
 
   static func name(in context: BasicRequestContext) throws -> String { try text("name", in: context) }
 
   /// Reads a parameter, such as a member's name, from the path of a request.
   static func text(_ part: String, in context: BasicRequestContext) throws -> String {
-    let encoded = try context.parameters.require(part)
+    try decoded(try context.parameters.require(part))
+  }
+
+  private static func decoded(_ encoded: String) throws -> String {
     guard let text = encoded.percentDecoded else {
       throw AdminFailure(.invalid, "\"\(encoded)\" is not text: its percent-encoding is broken.")
     }

@@ -6,7 +6,6 @@ import HummingbirdCore
 public import Logging
 import NIOCore
 import NIOPosix
-import NIOSSL
 public import ServiceLifecycle
 public import Shoal
 import Synchronization
@@ -22,52 +21,7 @@ import Synchronization
 /// try await group.run()
 /// ```
 /// Requests that change something need the token that the server writes to a file, where the command line finds it.
-///
-/// ```
-/// GET  /                     a page that shows the cluster live
-/// GET  /v1/events            all members, and then each change, as server-sent events
-/// GET  /metrics              figures for Prometheus
-/// GET  /live, /ready, /safe  200 or 503, for orchestrators: is it alive, may it get work, may a member be restarted
-/// GET  /v1/health            whether the cluster is healthy, why not, and what to do
-/// GET  /v1/members           all known members
-/// GET  /v1/members/{name}    one name's records, with evidence
-/// GET  /v1/members/{name}/metadata   the member's metadata: bytes, not JSON
-/// GET  /v1/self              this member, its versions and counters
-/// GET  /v1/coordinator       the coordinator and its epoch
-/// GET  /v1/coordinator/history       the latest coordinators
-/// GET  /v1/drain             how far a drain has come
-/// POST /v1/drain             stop coordinating, after ?timeout=30 seconds at most if fencing tokens are in use
-/// GET  /v1/pick              one available member with ?tag=KEY=VALUE, for proxies
-/// GET  /v1/log               the log topics that are on; POST selects them with ?topic=
-/// GET  /v1/backup            all stores, as a backup file; POST /v1/restore and the routes under it load one
-/// GET  /v1/recovery          what the cluster has lost or waits for; POST …/acknowledge and …/accept-data-loss act on it
-/// POST /v1/join              give this member a further ?seed=
-/// POST /v1/undrain           coordinate again
-/// POST /v1/abdicate          stop coordinating now; answers when the next term has started
-/// POST /v1/elect             elect the coordinator anew, under a higher epoch
-/// POST /v1/members/{name}/evict      remove the member for good
-/// POST /v1/members/{name}/messages   send the body to the member; ?acknowledged=true waits for the receipt
-/// POST /v1/members/{name}/ping       one round trip over UDP and one over TCP
-/// POST /v1/broadcast         send the body to all members, or publish it with ?topic=; tells which members have it
-/// POST /v1/listen            messages to this member, or with ?topic= publications; a line each, until a side ends it
-/// POST /v1/tags              change tags: ?set=KEY=VALUE, or ?set=KEY= to remove one
-/// POST /v1/reload            read the agent's settings again; tells what has changed, and what waits for a restart
-/// GET  /v1/placement         which members have each partition; /{key} for one key
-/// GET  /v1/stores/{store}/entries    the keys of a store, whole or in pages; GET, PUT and DELETE /{key} for one entry
-/// GET  /v1/stores/{store}/changes    the entries, and then each change, as server-sent events
-/// PUT  /v1/locks/{name}      take a cluster lock, or renew it with ?token=; DELETE releases it
-/// POST /v1/limits/{name}/take        count one use if the limit allows it
-/// PUT  /v1/jobs/{scheduler}/{id}     plan a job; DELETE forgets it
-/// POST /v1/jobs/{scheduler}/take     get a job that is due; /{id}/done?token= says that it is done
-/// GET  /v1/keys              the cluster's keys by id, and which members have not acknowledged them
-/// POST /v1/keys              have all members accept the key in the body as well
-/// POST /v1/keys/{id}/use     have all members encrypt with this key
-/// POST /v1/keys/{id}/remove  have all members refuse this key
-/// GET  /v1/identities        the members' certificates, and which members are not ready; POST /require or /accept
-/// GET  /v1/bans              the banned names; POST applies the signed ban in the body
-/// POST /v1/members/{name}/ban        refuse the certificates of a name; /unban lifts the ban
-/// POST /v1/leave             leave the cluster and stop
-/// ```
+/// The server describes its routes at `/v1/openapi.yaml`.
 public final class AdminServer: Service {
   package struct Configuration: Sendable {
     package var address: AdminAddress
@@ -81,6 +35,10 @@ public final class AdminServer: Service {
     package var logger: Logger
     /// The origins of other web pages that may send requests, as `CORSMiddleware.origin` writes them.
     package var origins: Set<String> = []
+    /// A further address, for metrics and probes alone, without tokens and TLS; nil for none.
+    package var metricsAddress: AdminAddress?
+    /// Whether a token is also generated beside those of `tokenFile`, if local commands reach the address by default.
+    package var hasLocalToken = false
 
     package init(
       address: AdminAddress = .standard, tokenFile: String? = nil, tls: AdminTLS? = nil, logger: Logger,
@@ -96,30 +54,26 @@ public final class AdminServer: Service {
 
   /// Maximum number of requests at a time that have the ordinary budget. Further ones are refused with 503.
   static let requestLimit = 64
-  /// Time without a request after which a connection is closed.
-  static let idleTimeout = TimeAmount.seconds(30)
-  /// Size of all headers of a request together, in bytes. Longer requests are refused.
-  static let headerLimit = 16_384
-  /// How long `shutdown` waits for answers under way before it cuts them off.
-  static let shutdownGrace = Duration.seconds(2)
-  /// How long `shutdown` waits for connections that are still on the network, before it closes the port.
-  static let arrivalTime = Duration.milliseconds(100)
 
   /// The address of the server, with the port that the system chose if 0 was asked for.
-  package let address: AdminAddress
-  /// The file that this server wrote its generated token to; nil with an operator's token.
+  package var address: AdminAddress { api.address }
+  /// The address for metrics and probes alone; nil without one.
+  package var metricsAddress: AdminAddress? { monitoring?.address }
+  /// The file that this server wrote its generated token to; nil if it has none.
   package let writtenTokenFile: String?
 
   /// The tokens and the certificate of this server. They also hold for gRPC.
   package let access: AdminAccess
   private let dispatcher: Dispatcher
-  private let server: Server<AdminChannel>
-  private let running: Task<Void, Never>
+  private let api: HTTPListener
+  private let monitoring: HTTPListener?
+  /// Reads the certificate again when its files change.
+  private let watching: Task<Void, Never>
 
   /// Answers requests about a mesh. Until the mesh has started, the answer is 503.
   private final class Dispatcher: Sendable {
     struct Served: Sendable {
-      let makeResponder: @Sendable () -> RouterResponder<BasicRequestContext>
+      let makeRouter: @Sendable () -> Router<BasicRequestContext>
       let calls: ClientAPIService
       /// The task that sends events to all clients that watch.
       let telling: Task<Void, Never>
@@ -130,32 +84,27 @@ public final class AdminServer: Service {
     private let served = Mutex<Served?>(nil)
     /// The routes, which are built for the first request.
     private let responder = Mutex<RouterResponder<BasicRequestContext>?>(nil)
-    private let closing = Mutex(false)
     private let budgets: APIConcurrencyLimits
-
-    /// Maximum number of open connections. Further ones wait in the kernel's queue.
-    let connectionLimit = APIConcurrencyLimits.connectionLimit
 
     init(
       tls: WatchedFiles<AdminTLS.Served>?, logger: Logger, makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer
     ) {
-      budgets = APIConcurrencyLimits(ordinary: requestLimit, connections: connectionLimit, logger: logger)
+      budgets = APIConcurrencyLimits(
+        ordinary: requestLimit, connections: APIConcurrencyLimits.connectionLimit, logger: logger)
       self.tls = tls
       self.makeGuard = makeGuard
     }
 
     var present: Served? { served.withLock { $0 } }
-    /// Whether the server is stopping: it holds answers back until the port is closed.
-    var isClosing: Bool { closing.withLock { $0 } }
-    func close() { closing.withLock { $0 = true } }
 
     func open(for mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)?) {
       let calls = ClientAPIService(for: mesh)
-      let makeResponder = { @Sendable [tls, makeGuard, budgets] in
-        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload).buildResponder()
+      mesh.meters.enable(.httpCall, .httpWait)
+      let makeRouter = { @Sendable [tls, makeGuard, budgets] in
+        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload)
       }
       served.withLock {
-        $0 = Served(makeResponder: makeResponder, calls: calls, telling: Task { await calls.feed.follow() })
+        $0 = Served(makeRouter: makeRouter, calls: calls, telling: Task { await calls.feed.follow() })
       }
       calls.listeners.attach()
     }
@@ -163,7 +112,7 @@ public final class AdminServer: Service {
     func respond(to request: Request, context: BasicRequestContext) async throws -> Response {
       if let present {
         let routes = responder.withLock { responder in
-          let routes = responder ?? present.makeResponder()
+          let routes = responder ?? present.makeRouter().buildResponder()
           responder = routes
           return routes
         }
@@ -172,6 +121,19 @@ public final class AdminServer: Service {
       // The process counts as alive while it looks for its cluster.
       if request.uri.path == "/live" { return try AdminRoutes.answer(["status": "ok"]) }
       return try AdminErrors.answer(.notJoined)
+    }
+
+    /// Answers a request at the address for metrics and probes.
+    func respond(toMonitoring request: Request, context: BasicRequestContext) async throws -> Response {
+      guard [.get, .head].contains(request.method), MonitoringRoutes.paths.contains(request.uri.path) else {
+        let paths = MonitoringRoutes.paths.joined(separator: ", ")
+        return try AdminErrors.answer(AdminFailure(.notFound, "This address serves only GET \(paths)."))
+      }
+      guard request.uri.path == "/metrics", let mesh = present?.calls.mesh else {
+        return try await respond(to: request, context: context)
+      }
+      let metrics = MonitoringRoutes.metrics(of: mesh, tls: tls)
+      return request.method == .head ? Response(status: .ok, headers: metrics.headers) : metrics
     }
   }
 
@@ -235,52 +197,47 @@ public final class AdminServer: Service {
     var logger = configuration.logger
     logger.logLevel = max(logger.logLevel, .warning)
 
-    let (bound, continuation) = AsyncThrowingStream<UInt16, any Error>.makeStream()
-    let server = Self.makeServer(configuration, dispatcher: dispatcher, tls: access.tls, logger: logger) { port in
-      continuation.yield(port)
-    }
-    let running = Task { [logger, files = configuration.tls, served = access.tls] in
-      let watching = Task { if let served { await files?.watch(served, logger) } }
-      defer { watching.cancel() }
-      do {
-        try await server.run()
-        continuation.finish()
-      } catch {
-        continuation.finish(throwing: error)
+    let limit = APIConcurrencyLimits.connectionLimit
+    let api: HTTPListener
+    do {
+      api = try await HTTPListener(at: configuration.address, tls: access.tls, connectionLimit: limit, logger: logger) {
+        [origins = configuration.origins] request, context in
+        try await CORSMiddleware.respond(to: request, allowing: origins) {
+          try await dispatcher.respond(to: request, context: context)
+        }
       }
-    }
-    let port: UInt16
-    do {
-      var iterator = bound.makeAsyncIterator()
-      port = try await iterator.next() ?? 0
     } catch {
-      throw Self.bindFailure(error, of: "The HTTP API", at: configuration.address, option: "--admin")
+      throw bindFailure(error, of: "The HTTP API", at: configuration.address, option: "--admin")
     }
-    let address = configuration.address.with(port: port)
-    let file = access.drawn == nil ? nil : configuration.tokenPath(port)
-    let started = AdminServer(
-      address: address, writtenTokenFile: file, access: access, dispatcher: dispatcher, server: server,
-      running: running)
-    do {
-      if let file { try access.drawn?.write(to: file) }
+    var monitoring: HTTPListener?
+    do throws(AdminError) {
+      if let wanted = configuration.metricsAddress {
+        let address = AdminAddress(host: ListeningHost.found(for: wanted.host), port: wanted.port)
+        // Its own limit keeps clients without a token from taking the connections of the HTTP API.
+        do {
+          monitoring = try await HTTPListener(at: address, tls: nil, connectionLimit: limit / 4, logger: logger) {
+            try await dispatcher.respond(toMonitoring: $0, context: $1)
+          }
+        } catch { throw bindFailure(error, of: "Metrics", at: address, option: "--metrics-address") }
+      }
+      let file = try access.writeToken(forPort: api.address.port)
+      return AdminServer(
+        api: api, monitoring: monitoring, writtenTokenFile: file, access: access, dispatcher: dispatcher, logger: logger
+      )
     } catch {
-      await started.shutdown()
+      await stop([api, monitoring])
       throw error
     }
-    return started
   }
 
   private init(
-    address: AdminAddress, writtenTokenFile: String?, access: AdminAccess, dispatcher: Dispatcher,
-    server: Server<AdminChannel>,
-    running: Task<Void, Never>
+    api: HTTPListener, monitoring: HTTPListener?, writtenTokenFile: String?, access: AdminAccess,
+    dispatcher: Dispatcher,
+    logger: Logger
   ) {
-    self.address = address
-    self.writtenTokenFile = writtenTokenFile
-    self.access = access
-    self.dispatcher = dispatcher
-    self.server = server
-    self.running = running
+    (self.api, self.monitoring, self.writtenTokenFile) = (api, monitoring, writtenTokenFile)
+    (self.access, self.dispatcher) = (access, dispatcher)
+    watching = Task { if let served = access.tls { await access.configuration.tls?.watch(served, logger) } }
   }
 
   /// The mesh that is served; nil until it has started.
@@ -296,6 +253,9 @@ public final class AdminServer: Service {
       return calls
     }
   }
+
+  /// All routes, as in `GET /v1/members/{name}`; empty until the mesh has started.
+  package var routes: [String] { dispatcher.present.map { AdminRoutes.list($0.makeRouter()) } ?? [] }
 
   /// Answers requests about a mesh from now on.
   ///
@@ -319,28 +279,18 @@ public final class AdminServer: Service {
   public func shutdown() async {
     dispatcher.present?.calls.close()
     dispatcher.present?.telling.cancel()
-    dispatcher.close()
-    // Waits in a new task: the present one may be cancelled, and a cancelled task cannot wait.
-    await Task { await stopServing() }.value
+    await Self.stop([api, monitoring])
+    watching.cancel()
     removeTokenFile()
   }
 
-  private func stopServing() async {
-    await Self.waitForClients(Self.arrivalTime)
-    Task { [server] in try? await server.shutdownGracefully() }
-    await withTaskGroup(of: Void.self) { group in
-      group.addTask { [running] in await running.value }
-      group.addTask { await Self.waitForClients(Self.shutdownGrace) }
-      await group.next()
-      running.cancel()
-      group.cancelAll()
+  private static func stop(_ listeners: [HTTPListener?]) async {
+    // Waits in new tasks: the present one may be cancelled, and a cancelled task cannot wait.
+    let stops = listeners.compactMap(\.self).map { listener in
+      listener.holdAnswers()
+      return Task { await listener.stop() }
     }
-    await running.value
-  }
-
-  /// Waits in short steps, so that a stall of this machine does not use up the clients' time.
-  private static func waitForClients(_ time: Duration) async {
-    for _ in 0..<20 { try? await Task.sleep(for: time / 20) }
+    for stop in stops { await stop.value }
   }
 
   /// Removes the token file, unless another agent has taken the port and written its own.
@@ -353,35 +303,6 @@ public final class AdminServer: Service {
 
   /// Checks tokens and certificates, and throws what `start(_:)` would throw about them.
   package static func check(_ configuration: Configuration) throws(AdminError) { _ = try AdminAccess(configuration) }
-
-  private static func makeServer(
-    _ configuration: Configuration, dispatcher: Dispatcher, tls: WatchedFiles<AdminTLS.Served>?, logger: Logger,
-    onBound: @escaping @Sendable (UInt16) -> Void
-  ) -> Server<AdminChannel> {
-    let http = HTTP1Channel(
-      responder: { request, writer, channel in
-        let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
-        let response = try await CORSMiddleware.respond(to: request, allowing: configuration.origins) {
-          try await dispatcher.respond(to: request, context: context)
-        }
-        if dispatcher.isClosing { try? await channel.parent?.closeFuture.get() }
-        try await writer.write(response: response.head, body: response.body)
-        if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }
-      },
-      configuration: HTTP1Channel.Configuration(
-        idleTimeout: idleTimeout,
-        httpDecoderConfiguration: .init(
-          maxHeaderFieldSize: headerLimit, maxHeaderListSize: headerLimit, maxHeaderFieldCount: 100)))
-    return Server(
-      childChannelSetup: AdminChannel(http: http, tls: tls),
-      configuration: ServerConfiguration(
-        address: .hostname(configuration.address.host, port: Int(configuration.address.port)),
-        backlog: dispatcher.connectionLimit,
-        availableConnectionsDelegate: .maximum(dispatcher.connectionLimit, logger: logger)),
-      onServerRunning: { onBound(UInt16(clamping: $0.localAddress?.port ?? 0)) },
-      eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
-      logger: logger)
-  }
 
   /// Explains why a service cannot listen at an address.
   ///

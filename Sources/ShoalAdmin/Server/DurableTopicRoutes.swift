@@ -14,6 +14,10 @@ struct DurableTopicRoutes: Sendable {
   }
 
   private func addTopics(to router: Router<BasicRequestContext>) {
+    router.get("v1/topics") { request, _ in
+      try QueryParameters(of: request)
+      return try AdminRoutes.answer(try await topics.list())
+    }
     router.put("v1/topics/:topic") { request, context in
       let parameters = try QueryParameters(of: request, texts: ["count", "bytes", "age"])
       guard (try? await request.body.collect(upTo: 0)) != nil else {

@@ -36,13 +36,24 @@ struct JobRoutes: Sendable {
       return try taken.map { AdminRoutes.answer(json: try $0.json) } ?? Response(status: .noContent)
     }
     router.post("v1/jobs/:scheduler/:id/done") { request, context in
-      guard let token = try QueryParameters(of: request, texts: ["token"]).token else {
-        throw AdminFailure(.invalid, "Give the fencing token that came with the job, as in token=7.")
-      }
+      let token = try token(in: QueryParameters(of: request, texts: ["token"]))
       let (list, id) = try place(in: context)
       try await jobs.finish(id, of: list, token)
       return Response(status: .noContent)
     }
+    router.post("v1/jobs/:scheduler/:id/renew") { request, context in
+      let parameters = try QueryParameters(of: request, texts: ["token", "lease"])
+      let (token, lease) = (try token(in: parameters), try parameters.seconds("lease", in: JobAPIService.leases))
+      let (list, id) = try place(in: context)
+      return try AdminRoutes.answer(["token": try await jobs.renew(id, of: list, token, for: lease)])
+    }
+  }
+
+  private func token(in parameters: QueryParameters) throws -> UInt64 {
+    guard let token = try parameters.token else {
+      throw AdminFailure(.invalid, "Give the fencing token that came with the job, as in token=7.")
+    }
+    return token
   }
 
   private func place(in context: BasicRequestContext) throws -> (list: String, id: String) {

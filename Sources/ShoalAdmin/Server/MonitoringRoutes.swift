@@ -9,13 +9,18 @@ package enum MonitoringRoutes {
   /// Routes that never need a token, not even beyond loopback. Probes say only yes, or no with a reason, and the page
   /// asks for the token itself.
   static let open = ["/", "/live", "/ready", "/safe"]
+  /// The paths of the address for metrics and probes.
+  static let paths = ["/metrics", "/live", "/ready", "/safe"]
+
+  static func metrics(of mesh: Mesh, tls: WatchedFiles<AdminTLS.Served>?) -> Response {
+    let text = PrometheusText.text(mesh.metrics + certificate(tls), mesh.histograms)
+    return Response(
+      status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8", .cacheControl: "no-store"],
+      body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
+  }
 
   static func add(to router: Router<BasicRequestContext>, for mesh: Mesh, tls: WatchedFiles<AdminTLS.Served>?) {
-    router.get("metrics") { _, _ in
-      Response(
-        status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8", .cacheControl: "no-store"],
-        body: ResponseBody(byteBuffer: ByteBuffer(string: text(mesh.metrics + certificate(tls)))))
-    }
+    router.get("metrics") { _, _ in metrics(of: mesh, tls: tls) }
     router.get("v1/health") { request, _ in
       try QueryParameters(of: request)
       return try AdminRoutes.answer(HealthReport(await mesh.askedHealth()))
@@ -73,24 +78,6 @@ package enum MonitoringRoutes {
       return "only \(present) of \(seats.count) voters are present, so \(effect); missing: \(missing)"
     }
     return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
-  }
-
-  /// Writes metrics in Prometheus' text format.
-  private static func text(_ metrics: [MeshMetric]) -> String {
-    func escaped(_ text: String) -> String { text.replacing("\\", with: "\\\\").replacing("\n", with: "\\n") }
-    // The series of one name must follow each other, also if several plug-ins report them.
-    var series = Dictionary(grouping: metrics, by: \.name)
-    var lines: [String] = []
-    for first in metrics {
-      guard let group = series.removeValue(forKey: first.name) else { continue }
-      lines += ["# HELP \(first.name) \(escaped(first.help))", "# TYPE \(first.name) \(first.kind)"]
-      for metric in group {
-        let labels = metric.labels.sorted { $0.key < $1.key }
-          .map { "\($0.key)=\"\(escaped($0.value).replacing("\"", with: "\\\""))\"" }.joined(separator: ",")
-        lines.append("\(metric.name)\(labels.isEmpty ? "" : "{\(labels)}") \(metric.value)")
-      }
-    }
-    return lines.joined(separator: "\n") + "\n"
   }
 }
 #endif

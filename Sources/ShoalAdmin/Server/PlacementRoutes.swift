@@ -32,9 +32,9 @@ struct PlacementRoutes: Sendable {
       response.headers[.eTag] = "\"\(tag)\""
       return response
     }
-    router.get("v1/placement/:key") { request, context in
+    router.get("v1/placement/**") { request, context in
       let store = try QueryParameters(of: request, texts: ["store"]).text("store")
-      return try AdminRoutes.answer(try calls.place(of: try AdminRoutes.text("key", in: context), inStore: store))
+      return try AdminRoutes.answer(try calls.place(of: try AdminRoutes.key(of: request, in: context), inStore: store))
     }
   }
 

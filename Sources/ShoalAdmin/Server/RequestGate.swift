@@ -1,22 +1,48 @@
 #if Tools
 import HTTPTypes
 import Hummingbird
+import Shoal
+import ShoalCore
 
-/// Admits requests by their token, and within the budget of their operation.
+/// Admits requests by their token, and within the budget of their operation. Counts them for the metrics.
 struct RequestGate: RouterMiddleware {
   /// Makes the guard that decides whether a request is allowed, with the tokens that are accepted now.
   let makeGuard: @Sendable () -> AdminRequestAuthorizer
   let budgets: APIConcurrencyLimits
+  let meters: CallMeters
 
   func handle(
     _ request: Request, context: BasicRequestContext,
     next: @concurrent (Request, BasicRequestContext) async throws -> Response
   ) async throws -> Response {
     // The operation depends on the route, not on how the path was written.
-    let route = context.endpointPath ?? "NotFound"
+    let route = AdminRoutes.route(context.endpointPath ?? "NotFound")
     if MonitoringRoutes.open.contains(route) { return try await next(request, context) }
     let names = (request.uri.query ?? "").split(separator: "&").map { String($0.prefix { $0 != "=" }) }
     let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
+    let start = meters.now
+    func count(status: Int) {
+      meters.note(
+        operation.waits ? .httpWait : .httpCall, since: start,
+        failure: status < 400 ? nil : status < 500 ? .client : .server)
+    }
+    let response: Response
+    do { response = try await admit(request, to: route, as: operation, context: context, next: next) } catch {
+      guard let failure = try? AdminErrors.failure(of: error) else {
+        // A cancelled request has no answer, because its client has gone.
+        if !(error is CancellationError) { count(status: (error as? HTTPError)?.status.code ?? 500) }
+        throw error
+      }
+      response = try AdminErrors.answer(failure)
+    }
+    count(status: response.status.code)
+    return response
+  }
+
+  private func admit(
+    _ request: Request, to route: String, as operation: ClientOperation, context: BasicRequestContext,
+    next: @concurrent (Request, BasicRequestContext) async throws -> Response
+  ) async throws -> Response {
     let facts = AdminRequestAuthorizer.Request(
       role: operation.rule.role, subject: try subject(of: route, in: context), host: host(of: request),
       origin: request.headers[.origin],
@@ -40,7 +66,7 @@ struct RequestGate: RouterMiddleware {
         }
       }
     }
-    let watch = [.waiting, .watching].contains(operation.rule.budget) ? watchToken() : nil
+    let watch = operation.waits ? watchToken() : nil
     defer { watch?.cancel() }
     var response = try await next(request, context)
     // The request keeps its place until its answer is written.
@@ -73,6 +99,9 @@ extension AdminRequestAuthorizer {
 }
 
 extension ClientOperation {
+  /// Whether the operation may wait for another client, or for a change.
+  fileprivate var waits: Bool { rule.budget == .waiting || rule.budget == .watching }
+
   /// The operation of a request. A route that is not listed here inspects, or administers if it changes something.
   ///
   /// - Parameters:
@@ -81,9 +110,11 @@ extension ClientOperation {
   package init(method: String, route: String, parameters: [String] = []) {
     self =
       switch (method == "HEAD" ? "GET" : method, route) {
-      case ("GET", "/v1/stores/{store}/entries"), ("GET", "/v1/backup"): .listEntries
+      case ("GET", "/v1/stores/{store}/entries"), ("GET", "/v1/backup"), ("GET", "/v1/stores"), ("GET", "/v1/locks"),
+        ("GET", "/v1/topics"):
+        .listEntries
       case ("GET", "/v1/stores/{store}/changes"): .watchEntries
-      case ("GET", "/v1/stores/{store}/entries/{key}"): .getEntry
+      case ("GET", "/v1/stores/{store}/entries/{key}"), ("GET", "/v1/locks/{name}"): .getEntry
       case ("PUT", "/v1/stores/{store}/entries/{key}"): .setEntry
       case ("DELETE", "/v1/stores/{store}/entries/{key}"): .removeEntry
       case ("PUT", "/v1/locks/{name}"): parameters.contains("token") ? .renewLock : .acquireLock
@@ -92,7 +123,7 @@ extension ClientOperation {
       case ("PUT", "/v1/jobs/{scheduler}/{id}"): .planJob
       case ("DELETE", "/v1/jobs/{scheduler}/{id}"): .forgetJob
       case ("POST", "/v1/jobs/{scheduler}/take"): .takeJob
-      case ("POST", "/v1/jobs/{scheduler}/{id}/done"): .finishJob
+      case ("POST", "/v1/jobs/{scheduler}/{id}/done"), ("POST", "/v1/jobs/{scheduler}/{id}/renew"): .finishJob
       case ("PUT", "/v1/topics/{topic}"): .setRetention
       case ("GET", "/v1/topics/{topic}"): .getTopic
       case ("DELETE", "/v1/topics/{topic}"): .deleteTopic

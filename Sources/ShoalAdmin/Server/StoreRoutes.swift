@@ -13,13 +13,23 @@ struct StoreRoutes: Sendable {
   private static let pieceBytes = 65_536
 
   func add(to router: Router<BasicRequestContext>) {
+    router.get("v1/stores") { request, _ in
+      try QueryParameters(of: request)
+      try calls.mesh.requireJoined()
+      return try AdminRoutes.answer(
+        try await ClientConnection.whileOpen { StoreListReport(stores: try await calls.mesh.storeSummaries()) })
+    }
     router.get("v1/stores/:store/entries") { request, context in
-      let parameters = try QueryParameters(of: request, texts: ["under", "pageSize", "pageToken"])
+      let parameters = try QueryParameters(of: request, flags: ["values"], texts: ["under", "pageSize", "pageToken"])
       let store = try calls.stores.store(try AdminRoutes.text("store", in: context))
       let (prefix, size) = (parameters.text("under") ?? "", try parameters.count("pageSize"))
       let token = parameters.text("pageToken").flatMap { $0.isEmpty ? nil : $0 }
-      if size == nil, token == nil { return try await list(store, under: prefix) }
-      return try AdminRoutes.answer(try await calls.stores.page(of: store, under: prefix, size: size, token: token))
+      let values = parameters.flag("values")
+      if size == nil, token == nil {
+        return try list(from: try await calls.stores.firstBatch(of: store, under: prefix, withValues: values))
+      }
+      return try AdminRoutes.answer(
+        try await calls.stores.page(of: store, under: prefix, size: size, token: token, withValues: values))
     }
     router.get("v1/stores/:store/changes") { request, context in
       let prefix = try QueryParameters(of: request, texts: ["under"]).text("under") ?? ""
@@ -30,7 +40,7 @@ struct StoreRoutes: Sendable {
         watch.finish()
       }
     }
-    let path: RouterPath = "v1/stores/:store/entries/:key"
+    let path: RouterPath = "v1/stores/:store/entries/**"
     router.get(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["from", "confirmation"])
       let text = parameters.text("from") ?? "owner"
@@ -42,7 +52,7 @@ struct StoreRoutes: Sendable {
         throw AdminFailure(
           .invalid, "A read cannot have confirmation=owner, or a majority with from=nearest; leave it out.")
       }
-      let (store, key) = try place(in: context, confirmedBy: confirmation)
+      let (store, key) = try place(of: request, in: context, confirmedBy: confirmation)
       guard let entry = try await carryOut({ () throws(StoreError) in try await store.get(key, from: source) }) else {
         throw AdminFailure(.notFound, "\(store.name) has no entry \"\(key)\".")
       }
@@ -59,7 +69,7 @@ struct StoreRoutes: Sendable {
       let life = try parameters.text("ttl").map {
         try ClientAPIService.life(Double($0), "ttl", shown: $0.debugDescription)
       }
-      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
+      let (store, key) = try place(of: request, in: context, confirmedBy: parameters.confirmation)
       guard let value = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(
           .tooLong, "The value for \(key) is longer than \(ByteStore.valueLimit) bytes.", mayBeApplied: false)
@@ -71,7 +81,7 @@ struct StoreRoutes: Sendable {
     }
     router.delete(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["confirmation"])
-      let (store, key) = try place(in: context, confirmedBy: parameters.confirmation)
+      let (store, key) = try place(of: request, in: context, confirmedBy: parameters.confirmation)
       try await change(key, in: store, by: request) { condition throws(StoreError) in
         try await store.remove(key, if: condition)
       }
@@ -83,18 +93,17 @@ struct StoreRoutes: Sendable {
   private static let timeLeft = HTTPField.Name("Shoal-Time-Left")!
 
   private func place(
-    in context: BasicRequestContext, confirmedBy members: WriteAckLevelName = .all
+    of request: Request, in context: BasicRequestContext, confirmedBy members: WriteAckLevelName = .all
   ) throws -> (ByteStore, key: String) {
     (
       try calls.stores.store(try AdminRoutes.text("store", in: context), confirmedBy: members),
-      try AdminRoutes.text("key", in: context)
+      try AdminRoutes.key(of: request, in: context)
     )
   }
 
   /// Answers with all entries, as an `StoreEntryListReport`. A long one is written piece by piece. If an owner is lost on the way, the
   /// connection is closed before the end of the answer.
-  private func list(_ store: ByteStore, under prefix: String) async throws -> Response {
-    let first = try await calls.stores.firstBatch(of: store, under: prefix)
+  private func list(from first: StoreEntryListPage) throws -> Response {
     if first.following == nil { return try AdminRoutes.answer(StoreEntryListReport(entries: Array(first.entries))) }
     return Response(
       status: .ok, headers: AdminRoutes.json,

@@ -88,7 +88,7 @@ package struct OTLPExporter: Sendable {
     var link = OTLPCollectorClient("metrics", to: metrics, every: metricInterval, logger: logger)
     repeat {
       await link.wait()
-      if let body = try? report.body(mesh.metrics, at: Date()) { _ = await link.send(body) }
+      if let body = try? report.body(mesh.metrics, mesh.histograms, at: Date()) { _ = await link.send(body) }
     } while !Task.isCancelled
   }
 

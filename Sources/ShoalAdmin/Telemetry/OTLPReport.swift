@@ -20,25 +20,34 @@ struct OTLPReport: Sendable {
   }
 
   /// Encodes metrics as the body of `POST /v1/metrics`, by which a collector takes them.
-  func body(_ metrics: [MeshMetric], at time: Date) throws -> Data {
+  func body(_ metrics: [MeshMetric], _ histograms: [MeshHistogram], at time: Date) throws -> Data {
+    func point(_ labels: [String: String], _ values: [String: Any]) -> [String: Any] {
+      values.merging([
+        "attributes": Self.attributes(labels.map { ($0.key, ["stringValue": $0.value]) }),
+        "startTimeUnixNano": Self.nanoseconds(startedAt), "timeUnixNano": Self.nanoseconds(time),
+      ]) { $1 }
+    }
     let series = Dictionary(grouping: metrics.filter(\.value.isFinite), by: \.name).sorted { $0.key < $1.key }
-    return try body(
-      "Metrics", "metrics",
-      series.map { name, metrics in
-        let points = metrics.map { metric in
-          [
-            "asDouble": metric.value,
-            "attributes": Self.attributes(metric.labels.map { ($0.key, ["stringValue": $0.value]) }),
-            "startTimeUnixNano": Self.nanoseconds(startedAt), "timeUnixNano": Self.nanoseconds(time),
-          ]
-        }
-        var entry: [String: Any] = ["name": name, "description": metrics[0].help]
-        switch metrics[0].kind {
-        case .counter: entry["sum"] = ["aggregationTemporality": 2, "isMonotonic": true, "dataPoints": points]
-        case .gauge: entry["gauge"] = ["dataPoints": points]
-        }
-        return entry
-      })
+    let numbers = series.map { name, metrics in
+      let points = metrics.map { point($0.labels, ["asDouble": $0.value]) }
+      var entry: [String: Any] = ["name": name, "description": metrics[0].help]
+      switch metrics[0].kind {
+      case .counter: entry["sum"] = ["aggregationTemporality": 2, "isMonotonic": true, "dataPoints": points]
+      case .gauge: entry["gauge"] = ["dataPoints": points]
+      }
+      return entry
+    }
+    let durations = Dictionary(grouping: histograms, by: \.name).sorted { $0.key < $1.key }.map { name, histograms in
+      let points = histograms.map { histogram in
+        let (count, counts) = (histogram.counts.reduce(0, +), histogram.counts.map { "\($0)" })
+        return point(
+          histogram.labels,
+          ["count": "\(count)", "sum": histogram.sum, "bucketCounts": counts, "explicitBounds": histogram.bounds])
+      }
+      let data: [String: Any] = ["aggregationTemporality": 2, "dataPoints": points]
+      return ["name": name, "description": histograms[0].help, "histogram": data] as [String: Any]
+    }
+    return try body("Metrics", "metrics", numbers + durations)
   }
 
   /// Encodes spans as the body of `POST /v1/traces`, by which a collector takes them.

@@ -112,9 +112,10 @@ struct Agent {
   private func announce(_ mesh: Mesh, _ server: AdminServer, _ grpcServer: MeshGRPCServer?, at time: Date) {
     let myself = mesh.myself
     let grpc = grpcServer.map { "gRPC on \($0.address), " } ?? ""
+    let metrics = server.metricsAddress.map { "metrics on \($0), " } ?? ""
     log.release(
       first: log.format.line(
-        level: .info, message: "listening on \(mesh.boundEndpoint), \(grpc)control API on \(server.address)",
+        level: .info, message: "listening on \(mesh.boundEndpoint), \(grpc)\(metrics)control API on \(server.address)",
         metadata: [
           "name": "\(myself.name)", "node": "\(myself.id.short)", "status": "\(myself.status)",
           "incarnation": "\(myself.incarnation)", "advertise": "\(mesh.endpoint)", "cluster": "\(mesh.clusterID)",

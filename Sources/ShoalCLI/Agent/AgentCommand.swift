@@ -11,24 +11,31 @@ struct AgentCommand: AsyncParsableCommand {
     commandName: "agent",
     abstract: "Run a cluster member in the foreground, and serve its HTTP API.",
     discussion: """
+      The common cases are a trial on one machine, the first agent of a cluster, and every other agent:
+
+        shoal agent --dev
+        shoal agent --key-file cluster.key --data-dir /var/lib/shoal
+        shoal agent --key-file cluster.key --data-dir /var/lib/shoal --seed 10.0.0.5:7946
+
       The first agent needs no seed node and starts the cluster. Every other agent needs the address of a live member, \
       and retries its seeds until one answers. One port serves UDP and TCP. Logs go to stderr; the first line names \
       both addresses. SIGINT or SIGTERM starts a graceful leave; a second signal stops the agent at once. SIGHUP \
       reloads the configuration, and never stops the agent.
 
-      Every option can also be set in the file, as in "bind: 10.0.0.5:7946", or in the environment, as in SHOAL_BIND. \
+      Every option except --dev can also be set in the file, as in "bind: 10.0.0.5:7946", or in the environment, as in SHOAL_BIND. \
       The environment overrides the file, and the command line overrides both.
 
       Exit statuses: 0 the agent left gracefully, 10 it was evicted or banned, 11 a newer process took over its name, 12 another \
       member has its name, 13 the cluster refused it, 64 an option is invalid, 1 it could not start for another \
       reason.
-
-        shoal agent --name b --key-file cluster.key --seed 10.0.0.5:7946
       """)
 
   @Option(
     help: ArgumentHelp("YAML or JSON file with any of these options; see \"shoal config\".", valueName: "path"))
   var config: String?
+
+  @Flag(help: "Run one throw-away agent on loopback, with stores in memory and a random key. Only on the command line.")
+  var dev = false
 
   @OptionGroup var member: MemberOptions
 
@@ -72,6 +79,12 @@ struct AgentCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
+      "Further address that serves only metrics and probes, without a token or TLS, as in 0.0.0.0:7949. Default: off.",
+      valueName: "host:port"))
+  var metricsAddress: String?
+
+  @Option(
+    help: ArgumentHelp(
       "Address of the gRPC API, which shares the HTTP API's tokens and certificate. Port 0 picks a free port. Default: off.",
       valueName: "host:port"))
   var grpc: String?
@@ -99,6 +112,12 @@ struct AgentCommand: AsyncParsableCommand {
     }
     if let grpc, [member.bindAddress, admin].contains(grpc), !grpc.hasSuffix(":0") {
       throw ValidationError("--grpc is \(grpc), as is another address; give gRPC a port of its own.")
+    }
+    if let metricsAddress, [member.bindAddress, admin, grpc].contains(metricsAddress), !metricsAddress.hasSuffix(":0") {
+      throw ValidationError("--metrics-address is \(metricsAddress), as is another address; give it a port of its own.")
+    }
+    if dev, !member.seeds.isEmpty || member.coordination.stateFile != nil {
+      throw ValidationError("--dev runs alone and keeps no files; drop it, or drop --seed, --data-dir and --state.")
     }
     if (adminTlsCert == nil) != (adminTlsKey == nil) || (adminTlsClientCa != nil && adminTlsCert == nil) {
       throw ValidationError("TLS takes a certificate and its key: give --admin-tls-cert and --admin-tls-key.")
@@ -250,12 +269,15 @@ struct AgentCommand: AsyncParsableCommand {
     var configuration = AdminServer.Configuration(
       address: try AdminAddress(admin), tokenFile: adminTokenFile, tls: tls, logger: logger)
     configuration.origins = Set(adminOrigins)
+    configuration.metricsAddress = try metricsAddress.map { try AdminAddress($0) }
+    configuration.hasLocalToken = true
     return configuration
   }
 
   /// The place of the cluster's keys; nil when neither an option nor the environment names one.
   private func keySource() throws -> KeySource? {
     if let file = member.keyFile { return .file(file) }
+    if dev, !member.insecure { return .text(try ClusterKey.generate().base64, from: "--dev") }
     return try EnvironmentVariables().value(KeySource.variable).map {
       .text($0, from: "the variable \(KeySource.variable)")
     }

@@ -16,7 +16,7 @@ extension AgentOption {
       store-file lost-partition-wait partitions shared-home tolerated-freeze tolerated-pause cross-region-timeout \
       suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format \
       panic-threshold check-http check-tcp check-command check-interval check-timeout check-failures check-successes \
-      data-dir
+      data-dir metrics-address
       """
     return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
       + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }
@@ -35,7 +35,7 @@ extension AgentOption {
 
   /// All options as the table in `docs/reference/CONFIGURATION.md`.
   static var table: String {
-    let options = declared(by: AgentCommand.self)
+    let options = declared(by: AgentCommand.self).filter { $0.name != "dev" }
     func shapes(_ options: [AgentOption]) -> Set<String> {
       Set(options.map { "\($0.name) \($0.isFlag) \($0.isRepeating) \($0.hasNames)" })
     }

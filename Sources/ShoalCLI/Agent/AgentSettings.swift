@@ -30,7 +30,8 @@ struct AgentSettings {
     file = (typed + variables).last { $0.name == "config" }?.values.last
     let inFile = try file.map { try Self.settings(inFile: $0) } ?? []
     let overridden = given.union(variables.map(\.name))
-    all = inFile.filter { !overridden.contains($0.name) } + variables + typed
+    let chosen = inFile.filter { !overridden.contains($0.name) } + variables + typed
+    all = (given.contains("dev") ? Self.development(besides: Set(chosen.map(\.name))) : []) + chosen
     warnings = EnvironmentVariables(environment).warnings + inFile.compactMap(\.warning)
     guard let file else { return }
     do { _ = try AgentCommand.parse(words) } catch {
@@ -41,6 +42,14 @@ struct AgentSettings {
       }
       let faults = inFile.compactMap(\.fault)
       throw Self.failure(of: file, faults.isEmpty ? [AgentCommand.message(for: error)] : faults)
+    }
+  }
+
+  /// The settings of `--dev`, which all others override.
+  private static func development(besides names: Set<String>) -> [CommandLineOptionValue] {
+    let settings = [("name", "dev"), ("bind", "127.0.0.1:0"), ("copies", "1"), ("store-limit", "256")]
+    return (settings + (names.contains("voter") ? [] : [("expected-size", "1")])).filter { !names.contains($0.0) }.map {
+      CommandLineOptionValue(name: $0, words: ["--\($0)=\($1)"], source: "--dev")
     }
   }
 

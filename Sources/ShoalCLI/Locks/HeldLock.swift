@@ -43,16 +43,17 @@ final class HeldLock: Sendable {
   /// - Parameter body: may throw `Lost` before it has started its command. The wait for the lock then goes on.
   /// - Returns: nil when others had the lock all the time.
   static func holding<Result>(
-    _ name: String, lease: Duration, at agent: AdminOptions, within wait: inout LockWait,
+    _ name: String, for lock: LockArguments, at agent: AdminOptions, within wait: inout LockWait,
     _ body: (HeldLock) async throws -> Result
   ) async throws -> Result? {
+    let (lease, holder) = (lock.duration, HeldLockReport.holder(running: lock.command))
     while true {
       // The first request does not wait, to learn whether there is an agent.
       let mayWait = wait.hasAnswer
       let report = try await wait.ask { wait in
         let span = mayWait ? min(requestTime, wait.rest ?? requestTime) : .zero
         return try await agent.ask("for a lock", timeout: span + .seconds(15)) { client in
-          try await client.takeLock(name, lease: lease, wait: span)
+          try await client.takeLock(name, lease: lease, wait: span, as: holder)
         }
       }
       guard let report else {

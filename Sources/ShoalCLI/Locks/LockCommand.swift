@@ -36,11 +36,12 @@ struct LockCommand: AsyncParsableCommand {
   func run() async throws {
     let length = wait.map { Duration.seconds($0) }
     var wait = LockWait(length, forAgent: length ?? .zero)
-    let ending = try await HeldLock.holding(lock.name, lease: lock.duration, at: agent, within: &wait) { held in
+    let ending = try await HeldLock.holding(lock.name, for: lock, at: agent, within: &wait) { held in
       try await held.run(lock.command)
     }
     guard let ending else {
-      throw CommandFailure("The lock \(lock.name) is held by another client.", status: .lockTaken)
+      let holder = (try? await agent.client(timeout: .seconds(2)).holder(ofLock: lock.name))?.sentence ?? ""
+      throw CommandFailure("The lock \(lock.name) is held by another client.\(holder)", status: .lockTaken)
     }
     ending.exit()
   }

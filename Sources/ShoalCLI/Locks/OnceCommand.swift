@@ -41,7 +41,7 @@ struct OnceCommand: AsyncParsableCommand {
       return StandardError.hint("\(lock.name) has already run in this period.")
     }
     var claim = Claim.none
-    let ending = try await HeldLock.holding("once \(lock.name)", lease: lock.duration, at: agent, within: &wait) {
+    let ending = try await HeldLock.holding("once \(lock.name)", for: lock, at: agent, within: &wait) {
       held in
       try await run(under: held, startedAt: start, claim: &claim)
     }

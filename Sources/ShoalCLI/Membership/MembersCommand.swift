@@ -112,11 +112,11 @@ enum MemberTableFormatter {
   static func aligned(_ rows: [[String]]) -> String {
     let rows = rows.map { $0.map { TerminalText.line($0) } }
     let columns = rows.map(\.count).max() ?? 0
-    let widths = (0..<columns).map { column in rows.map { TerminalText.width(of: $0[column]) }.max() ?? 0 }
+    // The last column is not padded, since one of its cells may be very long.
+    let widths = (0..<columns).dropLast().map { column in rows.map { TerminalText.width(of: $0[column]) }.max() ?? 0 }
     return rows.map { row in
-      var line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - TerminalText.width(of: $0)) }
-        .joined(
-          separator: "  ")
+      let padded = zip(row, widths).map { $0 + String(repeating: " ", count: $1 - TerminalText.width(of: $0)) }
+      var line = (padded + row.suffix(1)).joined(separator: "  ")
       while line.last == " " { line.removeLast() }
       return line
     }.joined(separator: "\n")

@@ -13,6 +13,7 @@ struct EntriesCommand: AsyncParsableCommand {
       Needs the agent's token.
 
         shoal entries sessions --under user:
+        shoal entries settings --under app/ --values
       """)
 
   @OptionGroup var agent: AdminOptions
@@ -22,6 +23,9 @@ struct EntriesCommand: AsyncParsableCommand {
 
   @Option(help: "List only keys with this prefix; default: all.")
   var under = ""
+
+  @Flag(help: "Print the values too. The table escapes control characters, and bytes that are not UTF-8.")
+  var values = false
 
   @Option(help: "Print one page of at most this many entries, in no particular order; default: all, sorted by key.")
   var pageSize: Int?
@@ -41,8 +45,12 @@ struct EntriesCommand: AsyncParsableCommand {
 
   private func page(size: Int?, token: String?) async throws -> StoreEntryListReport {
     try await agent.ask("for the entries of a store", timeout: .seconds(15)) { client in
-      try await client.entries(of: store, under: under, pageSize: size, pageToken: token)
+      try await client.entries(of: store, under: under, pageSize: size, pageToken: token, withValues: values)
     }
+  }
+
+  private static func value(of entry: StoreEntryListReport.Entry) -> String {
+    entry.text.map(TerminalText.line) ?? TerminalText.line(Array(Data(base64Encoded: entry.base64 ?? "") ?? Data()))
   }
 
   private func allEntries() async throws -> StoreEntryListReport {
@@ -69,8 +77,10 @@ struct EntriesCommand: AsyncParsableCommand {
     guard !json else { return try StandardOutput.say(jsonText(report)) }
     let rows = report.entries.map { entry in
       [entry.key, "\(entry.version)", "\(entry.bytes)", entry.timeLeft.map { "\(Int($0.rounded(.up))) s" } ?? "-"]
+        + (values ? [Self.value(of: entry)] : [])
     }
-    try StandardOutput.say(MemberTableFormatter.aligned([["KEY", "VERSION", "BYTES", "TIME LEFT"]] + rows))
+    let titles = ["KEY", "VERSION", "BYTES", "TIME LEFT"] + (values ? ["VALUE"] : [])
+    try StandardOutput.say(MemberTableFormatter.aligned([titles] + rows))
     if let token = report.nextPageToken { StandardError.say("There are more entries; add --page-token \(token)") }
   }
 }

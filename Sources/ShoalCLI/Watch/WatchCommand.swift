@@ -92,7 +92,7 @@ struct WatchCommand: AsyncParsableCommand {
     var last: (members: [WatchedMember], retryAt: ContinuousClock.Instant?)?
     // Whether the last run was told of doubts, and whether the log was.
     var doubt = (isMarked: false, isLogged: false)
-    var recheck: Task<Void, any Error>?
+    var recheck: Task<Void, Never>?
     var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
@@ -115,8 +115,7 @@ struct WatchCommand: AsyncParsableCommand {
         !isDoubtful
         ? nil
         : Task {
-          try await Task.sleep(for: Self.doubtPause)
-          again.yield()
+          if (try? await Task.sleep(for: Self.doubtPause)) != nil { again.yield() }
         }
       if filter.trusted, exchange(&doubt.isLogged, with: isDoubtful) != isDoubtful {
         StandardError.say(

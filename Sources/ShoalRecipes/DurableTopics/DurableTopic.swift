@@ -32,7 +32,7 @@ public struct DurableTopic<Value: Codable & Sendable>: Sendable {
 
   private init(_ name: String, on node: any AnyObject & MessageSender, clock: MeshClock, store: (String) -> ByteStore) {
     log = DurableTopicLog(
-      name: name, heads: Store(bytes: store("shoal.topics"), serializer: node.serializer),
+      name: name, heads: Store(bytes: store(DurableTopics.headStore), serializer: node.serializer),
       segments: store("shoal.topics.segments"), node: node, clock: clock)
     cursors = Store(bytes: store("shoal.topics.consumers"), serializer: node.serializer)
   }
@@ -129,6 +129,14 @@ public enum DurableTopics {
   /// Lets a member append to the topics that it owns. Without it, publishers fall back to compare-and-set, which is slow
   /// when several publish at once.
   public static func register(in handlers: inout MessageHandlers) { handlers.onUpdate(LogHead.Change.self) }
+
+  /// The store with one entry for each topic.
+  static let headStore = "shoal.topics"
+
+  /// The names of all durable topics, sorted.
+  package static func names(on mesh: Mesh) async throws(StoreError) -> [String] {
+    try await mesh.store(headStore).keys().sorted()
+  }
 
   static func check(_ count: Int, _ name: String) throws(StoreError) {
     guard (1...1_000).contains(count) else {

@@ -6,6 +6,7 @@ import ShoalCore
 import ShoalStore
 import TestSupport
 import Testing
+import Yams
 
 /// The reference pages of the documentation list what the program has, no less and no more.
 @Suite struct ReferenceTests {
@@ -31,14 +32,15 @@ import Testing
     let given = Dictionary(
       text.matches(of: /# HELP (\S+) (.+)/).map { (String($0.1), String($0.2)) }, uniquingKeysWith: { $1 })
     var listed = Dictionary(
-      try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)(?:\{\w+\})?` \| (.+) \|/).map {
+      try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)(?:\{[\w,]+\})?` \| (.+) \|/).map {
         (String($0.1), String($0.2))
       },
       uniquingKeysWith: { $1 })
-    // Only with TLS, an identity or a health check.
+    // Only with TLS, an identity, a health check or files.
     for name in [
       "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "certificate_validity_seconds",
       "identities_required", "bans", "service_healthy", "health_checks_total", "health_check_failures_total",
+      "disk_sync_seconds", "disk_sync_errors_total",
     ] {
       #expect(listed.removeValue(forKey: "shoal_\(name)") != nil)
     }
@@ -47,15 +49,52 @@ import Testing
     #expect(listed.filter { given[$0.key] == nil } == [:])
   }
 
-  @Test("HTTP_API.md has every route, and no other")
+  @Test("the alerts and the dashboard use only metrics that exist")
+  func monitoring() throws {
+    let listed = Set(try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)/).map(\.1))
+    for file in ["alerts.yaml", "dashboard.json"] {
+      let used = try ProjectFile.text("docs/monitoring/\(file)").matches(of: /shoal_\w+/).map(\.0)
+      #expect(used.count > 20)
+      #expect(used.filter { !listed.contains($0.replacing(/_(bucket|count|sum)$/, with: "")) } == [])
+    }
+  }
+
+  @Test(
+    "the OpenAPI description that an agent serves has every route with its query parameters, and HTTP_API.md every route"
+  )
   func routes() async throws {
-    let answer = try await AgentHarness.run { agent in try await get("/v1/nothing", of: agent) }
-    let sentence = try ReportCoding.decode(ErrorReport.self, from: answer).error
-    let given = Set(sentence.matches(of: /(GET|PUT|POST|DELETE) (\/[^ ,]*)/).map { "\($0.1) \($0.2)" }.dropFirst())
-    let page = try Self.page("reference/HTTP_API")
-    let listed = Set(page.matches(of: /`(GET|PUT|POST|DELETE) (\/[^ `?]*)/).map { "\($0.1) \($0.2)" })
-    #expect(given.count > 30)
-    #expect(Set(given.map { $0.hasSuffix(".") ? String($0.dropLast()) : $0 }) == listed)
+    try await AgentHarness.run { agent in
+      let text = String(decoding: try await get("/v1/openapi.yaml", of: agent), as: UTF8.self)
+      let description = try #require(try Yams.compose(yaml: text))
+      #expect(description["info"]?["version"]?.string == ShoalVersion.current)
+      var described: [String: Set<String>] = [:]
+      for (path, operations) in try #require(description["paths"]?.mapping) {
+        for (method, operation) in try #require(operations.mapping) {
+          let parameters = (operation["parameters"]?.array() ?? []).map { parameter in
+            let shared = parameter["$ref"]?.string?.split(separator: "/").last
+            return shared.flatMap { description["components"]?["parameters"]?[String($0)] } ?? parameter
+          }
+          described["\(method.string?.uppercased() ?? "") \(path.string ?? "")"] = Set(
+            parameters.filter { $0["in"]?.string == "query" }.compactMap { $0["name"]?.string })
+        }
+      }
+      let routes = Set(agent.server.routes)
+      #expect(routes.count > 70 && routes.symmetricDifference(described.keys) == [])
+      let listed = try Self.page("reference/HTTP_API").matches(of: /`(GET|PUT|POST|DELETE) (\/[^ `?]*)/)
+      #expect(routes.symmetricDifference(listed.map { "\($0.1) \($0.2)" }) == [])
+
+      // A route names its parameters when it refuses an unknown one.
+      let transport = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
+      #expect(try await agent.waits { agent.mesh.coordinator != nil })
+      for (route, parameters) in described where route.contains("/v1/") {
+        let words = route.replacing(/\{\w+\}/, with: "a").split(separator: " ").map(String.init)
+        let answer = try await transport.perform(
+          words[0], words[1] + "?unknown=1", headers: [("Authorization", agent.token.bearer)])
+        let error = (try? ReportCoding.decode(ErrorReport.self, from: answer.body))?.error
+        let taken = error?.firstMatch(of: /which takes (.*)\./)?.1.split(separator: " and ").map(String.init)
+        #expect(taken.map { Set($0).subtracting(["no parameters"]) } == parameters, "\(route): \(error ?? "")")
+      }
+    }
   }
 
   /// The names of all fields, with those of objects and of the first element of lists.

@@ -39,6 +39,7 @@ struct TelemetryTests {
     let metrics = try Self.list(resource, "scopeMetrics", "metrics")
     #expect(metrics.contains { $0["name"] as? String == "shoal_members" && $0["gauge"] != nil })
     #expect(metrics.contains { $0["name"] as? String == "shoal_timers_total" && $0["sum"] != nil })
+    #expect(metrics.contains { $0["name"] as? String == "shoal_request_seconds" && $0["histogram"] != nil })
     let spans = try collector.entries("/v1/traces", "resourceSpans").flatMap {
       try Self.list($0, "scopeSpans", "spans")
     }

@@ -73,8 +73,11 @@ extension StoreDriver {
     let spare = (operation.isChange ? StoreOutcome.unknown : .notApplied(.notReady)).bytes
     // The outcome must reach the client before its own timeout, after which a change counts as unknown.
     let timeout = Duration.milliseconds(Int64(request.message.timeoutMilliseconds) * 9 / 10)
+    let (meters, kind) = (reporter.meters, operation.meteredCall)
+    let start = meters.now
     begin(operation, on: call.key, partition: call.partition, of: call.store, timeout: timeout) {
       [clientWatches, isWatch, handled, receiver = member.messages.receiver] outcome in
+      meters.note(kind, since: start, with: outcome)
       if isWatch { clientWatches.end(for: client) }
       let bytes = outcome.bytes
       receiver.reply(to: request, with: bytes, or: bytes.count > Self.longAnswer ? spare : nil, reporting: handled)

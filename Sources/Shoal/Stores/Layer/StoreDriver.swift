@@ -24,6 +24,7 @@ final class StoreDriver: StoreAccessProvider {
     (self.configuration, self.placements, self.setAsideFiles) = (configuration, placements, setAsideFiles)
     (self.member, homes) = (member, StoreHomeRegions(configuration))
     clusterClock = ClusterClock(reporter: member.reporter, gate: member.gate)
+    if configuration.hasStores { member.reporter.meters.enable(.storeRead, .storeWrite, .storeList, .lock, .job) }
   }
 
   /// Whether this member has stores; see `PlacementConfiguration.storeMemoryLimit`.
@@ -46,11 +47,14 @@ final class StoreDriver: StoreAccessProvider {
         "\(member.identity.name) pins the store \(store) to the region \(region), but its cluster was created without that home; "
           + "correct placement.storeHomes (--store-home), or create a new cluster")
     }
+    let meters = reporter.meters
+    let start = meters.now
     let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
       begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
         continuation.resume(returning: $0)
       }
     }
+    meters.note(operation.meteredCall, since: start, with: outcome)
     switch outcome {
     case .notApplied(.noOwner) where placements.isClosed,
       .unknown where !operation.isChange && placements.isClosed:
@@ -173,6 +177,7 @@ extension ByteStore {
   /// The clock, threads and random numbers of the member or client.
   package var runtime: any NodeRuntime { driver.reporter.runtime }
   package var clock: MeshClock { runtime.clock }
+  package var meters: CallMeters { driver.reporter.meters }
   /// The number of calls that the member has begun, to all stores.
   package var callCount: UInt64 { driver.placements.callCount }
 

@@ -1,0 +1,98 @@
+#if Tools
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Logging
+import NIOCore
+import NIOPosix
+import Synchronization
+
+/// One port on which an agent answers HTTP requests.
+final class HTTPListener: Sendable {
+  /// Time without a request after which a connection is closed.
+  private static let idleTimeout = TimeAmount.seconds(30)
+  /// Size of all headers of a request together, in bytes. Longer requests are refused.
+  private static let headerLimit = 16_384
+  /// How long `stop` waits for answers under way before it cuts them off.
+  private static let shutdownGrace = Duration.seconds(2)
+  /// How long `stop` waits for connections that are still on the network, before it closes the port.
+  private static let arrivalTime = Duration.milliseconds(100)
+
+  /// Whether the listener is stopping: it holds answers back until the port is closed.
+  private final class Closing: Sendable {
+    let isSet = Atomic(false)
+  }
+
+  /// The address, with the port that the system chose if 0 was asked for.
+  let address: AdminAddress
+  private let closing: Closing
+  private let server: Server<AdminChannel>
+  private let running: Task<Void, Never>
+
+  /// Opens the port. `stop` must follow.
+  ///
+  /// - Parameter connectionLimit: maximum number of open connections. Further ones wait in the kernel's queue.
+  /// - Throws: the system's error when the address cannot be bound.
+  init(
+    at address: AdminAddress, tls: WatchedFiles<AdminTLS.Served>?, connectionLimit: Int, logger: Logger,
+    respond: @escaping @Sendable (Request, BasicRequestContext) async throws -> Response
+  ) async throws {
+    let closing = Closing()
+    let http = HTTP1Channel(
+      responder: { request, writer, channel in
+        let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
+        let response = try await respond(request, context)
+        if closing.isSet.load(ordering: .relaxed) { try? await channel.parent?.closeFuture.get() }
+        try await writer.write(response: response.head, body: response.body)
+        if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }
+      },
+      configuration: HTTP1Channel.Configuration(
+        idleTimeout: Self.idleTimeout,
+        httpDecoderConfiguration: .init(
+          maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
+    let (ports, bound) = AsyncThrowingStream<UInt16, any Error>.makeStream()
+    let server = Server(
+      childChannelSetup: AdminChannel(http: http, tls: tls),
+      configuration: ServerConfiguration(
+        address: .hostname(address.host, port: Int(address.port)), backlog: connectionLimit,
+        availableConnectionsDelegate: .maximum(connectionLimit, logger: logger)),
+      onServerRunning: { bound.yield(UInt16(clamping: $0.localAddress?.port ?? 0)) },
+      eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
+      logger: logger)
+    let running = Task {
+      do {
+        try await server.run()
+        bound.finish()
+      } catch {
+        bound.finish(throwing: error)
+      }
+    }
+    var iterator = ports.makeAsyncIterator()
+    self.address = address.with(port: try await iterator.next() ?? 0)
+    (self.closing, self.server, self.running) = (closing, server, running)
+  }
+
+  /// Lets answers under way finish, for 2 s at most, and closes all sockets. Call it in a task that is not cancelled.
+  func stop() async {
+    holdAnswers()
+    await Self.waitForClients(Self.arrivalTime)
+    Task { [server] in try? await server.shutdownGracefully() }
+    await withTaskGroup(of: Void.self) { group in
+      group.addTask { [running] in await running.value }
+      group.addTask { await Self.waitForClients(Self.shutdownGrace) }
+      await group.next()
+      running.cancel()
+      group.cancelAll()
+    }
+    await running.value
+  }
+
+  /// Makes all answers wait until `stop` has closed the port.
+  func holdAnswers() { closing.isSet.store(true, ordering: .relaxed) }
+
+  /// Waits in short steps, so that a stall of this machine does not use up the clients' time.
+  private static func waitForClients(_ time: Duration) async {
+    for _ in 0..<20 { try? await Task.sleep(for: time / 20) }
+  }
+}
+#endif
