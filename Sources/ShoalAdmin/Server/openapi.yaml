@@ -278,7 +278,7 @@ paths:
       tags: [Health]
       summary: Returns this description.
       responses:
-        "200": {description: OK, content: {application/yaml: {schema: {type: string}}}}
+        "200": {description: OK, content: {application/yaml: {schema: {type: object}}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/history:
     get:
