@@ -21,11 +21,15 @@ jobs:
       # The packages are tried in namespaces of their own.
       options: --privileged
     steps:
-      - run: apt-get update && apt-get install --yes make git
+      - run: apt-get update && apt-get install --yes make git bzip2
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the last release is built from the history
       - run: git config --global --add safe.directory '*'
+      # Kubernetes, which tests the manifest, comes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: make nightly
         env:
           FIRST: ${{ inputs.first }}

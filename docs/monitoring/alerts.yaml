@@ -138,12 +138,12 @@ groups:
           action: Run "shoal stores" to see the largest, then remove entries, raise --store-limit or add members.
       - alert: ShoalStoreCallsFail
         expr: >-
-          sum by (job) (rate(shoal_store_call_errors_total{reason=~"unavailable|timeout"}[5m]))
-          > 0.01 * sum by (job) (rate(shoal_store_call_seconds_count[5m]))
+          sum by (job) (rate(shoal_store_call_errors_total{operation!="list",reason=~"unavailable|timeout"}[5m]))
+          > 0.01 * sum by (job) (rate(shoal_store_call_seconds_count{operation!="list"}[5m]))
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Over 1 % of store calls get no answer from the key's owner.
+          summary: Over 1 % of reads and writes get no answer from the key's owner.
           action: Run "shoal status", and "shoal incident" for the cause.
       - alert: ShoalDiskSlow
         expr: histogram_quantile(0.99, rate(shoal_disk_sync_seconds_bucket[5m])) > 0.5

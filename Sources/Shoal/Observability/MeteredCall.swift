@@ -41,7 +41,8 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
     case .storeRead, .storeWrite, .storeList:
       Family(
         histogram: (
-          "store_call_seconds", "Duration of store calls by this member, also for its clients: read, write or list."
+          "store_call_seconds",
+          "Duration of store calls by this member, also for its clients: read, write, or list (one for each partition)."
         ),
         errors: (
           "store_call_errors",
@@ -53,7 +54,7 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
         histogram: ("lock_wait_seconds", "Time that callers at this member waited until they had a lock."),
         errors: (
           "lock_errors",
-          "Attempts to take a lock that ended with held (by another) or failed (the store), and locks that were lost."
+          "Attempts to take a lock that ended with held (by another) or failed (the store), and times that a holder found its lock lost."
         ),
         reasons: [.held, .failed, .lost], bounds: Family.longBounds)
     case .job:
@@ -61,7 +62,7 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
         histogram: (
           "job_seconds", "Duration of job runs. For a worker that renews its lease by HTTP, the time since it last did."
         ),
-        errors: ("job_errors", "Job runs that failed, and runs whose lease was lost."),
+        errors: ("job_errors", "Job runs that failed, and times that a worker found its lease lost."),
         reasons: [.failed, .lost], bounds: Family.longBounds)
     case .request:
       Family(

@@ -77,7 +77,7 @@ package final class JobAPIService: Sendable {
     mesh.meters.note(.lost, of: .job)
     return AdminFailure(
       .refused,
-      "The worker with fencing token \(token) no longer holds the job \(id): its lease expired, or the job was changed."
+      "The worker with fencing token \(token) no longer holds the job \(id): its lease expired, a renewal replaced the token, or the job was changed."
     )
   }
 

@@ -11,7 +11,7 @@ extension AdminClient {
 
   private func list<Report: Decodable>(_ things: String) async throws(AdminError) -> Report {
     do { return try await ask("GET", "/v1/\(things)", for: Report.self) } catch {
-      guard error.code == .unknownMember else { throw error }
+      guard error.code == .unknownMember, error.message.hasPrefix("There is no GET") else { throw error }
       throw AdminError(
         .refused, "The agent at \(address) runs a release before 0.6, and cannot list \(things); ask another one.")
     }

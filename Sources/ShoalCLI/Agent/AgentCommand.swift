@@ -117,7 +117,18 @@ struct AgentCommand: AsyncParsableCommand {
       throw ValidationError("--metrics-address is \(metricsAddress), as is another address; give it a port of its own.")
     }
     if dev, !member.seeds.isEmpty || member.coordination.stateFile != nil {
-      throw ValidationError("--dev runs alone and keeps no files; drop it, or drop --seed, --data-dir and --state.")
+      throw ValidationError(
+        "--dev runs alone and keeps no files, but the options, variables or file have a seed, data-dir or state; drop one."
+      )
+    }
+    let voters = member.coordination.expectedSize ?? member.coordination.voters.count
+    if dev, member.joinOnly || member.notEligible || [.worker, .observer].contains(member.role) || voters > 1 {
+      throw ValidationError(
+        "--dev runs alone, so it must be the coordinator and the only voter; drop one of the options.")
+    }
+    if let metricsAddress, (try? AdminAddress(metricsAddress)) == nil {
+      throw ValidationError(
+        "The value '\(metricsAddress)' is invalid for '--metrics-address': write HOST:PORT, as in 0.0.0.0:7949.")
     }
     if (adminTlsCert == nil) != (adminTlsKey == nil) || (adminTlsClientCa != nil && adminTlsCert == nil) {
       throw ValidationError("TLS takes a certificate and its key: give --admin-tls-cert and --admin-tls-key.")

@@ -45,7 +45,11 @@ struct EntriesCommand: AsyncParsableCommand {
 
   private func page(size: Int?, token: String?) async throws -> StoreEntryListReport {
     try await agent.ask("for the entries of a store", timeout: .seconds(15)) { client in
-      try await client.entries(of: store, under: under, pageSize: size, pageToken: token, withValues: values)
+      do {
+        return try await client.entries(of: store, under: under, pageSize: size, pageToken: token, withValues: values)
+      } catch let error as AdminError where error.message.contains("\"values\" is no") {
+        throw CommandFailure("The agent at \(client.address) runs a release before 0.6; leave out --values.")
+      }
     }
   }
 

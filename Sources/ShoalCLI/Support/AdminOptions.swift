@@ -84,7 +84,7 @@ struct AdminOptions: ParsableArguments {
       return try AdminTokens.read(from: file).strongest
     }
     // The default file belongs to an agent on this machine. Other hosts must not get its token.
-    guard address.isLoopback else { return nil }
+    guard address.isLoopback || ["0.0.0.0", "::"].contains(address.host) else { return nil }
     // If no token can be read, the request is sent without one: the agent's answer says whether it needs one.
     let paths = [AdminTokenFile.path(port: address.port), AdminTokenFile.servicePath(port: address.port)]
     return paths.lazy.compactMap { try? AdminTokens.read(from: $0).strongest }.first

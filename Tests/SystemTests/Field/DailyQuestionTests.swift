@@ -32,7 +32,7 @@ extension FieldTests {
         shoal status
         [ -z "$(ss -Hltun | grep -v ' 127.0.0.1:')" ]
         [ "$(find ~ -type f)" = ~/.local/state/shoal/admin-7947.token ]
-        for option in --seed=10.77.0.2 --data-dir=data; do
+        for option in --seed=10.77.0.2 --data-dir=data --role=worker --expected-size=3; do
           shoal agent --dev $option 2>errors || [ $? = 64 ]
           grep -q 'runs alone' errors
         done

@@ -61,6 +61,7 @@ extension FieldTests {
         try await network.until("it has the metrics") { tells("shoal_admitted == 1") }
         #expect(try network.shoal("n1", "lock", "deploy", "--wait", "60", "--", "true").isSuccess)
         #expect(!network.succeeds("curl --silent --fail http://10.77.0.1:7947/metrics", on: "monitor"))
+        #expect(try network.shoal("n1", "locks", "--admin", "0.0.0.0:7947").isSuccess)
         #expect(try !network.shoal("n1", "locks", "--token-file", file).isSuccess)
       }
     }
