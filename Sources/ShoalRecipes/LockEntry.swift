@@ -102,7 +102,7 @@ struct LockEntry: Sendable {
     }
   }
 
-  /// Keeps a client's origin for another lease, and a little longer. The lock does not depend on it.
+  /// Keeps a client's origin for longer than the lease. The lock does not depend on it.
   ///
   /// - Parameter origin: what the lock's entry said before the renewal.
   private func keepNote(of origin: LockOrigin, for lease: Duration) async throws(StoreError) {
@@ -111,8 +111,10 @@ struct LockEntry: Sendable {
     guard let kept = origin.member == nil ? noted : origin, kept.token == origin.token,
       noted?.token ?? 0 <= origin.token ?? 0
     else { return }
+    // The note lasts two leases, so most renewals need not write it.
+    guard noted != kept || former?.timeLeft ?? .zero < lease + .seconds(1) else { return }
     try await notes.set(
-      name, kept.note, expiresAfter: lease + .seconds(1), if: former.map { .hasVersion($0.version) } ?? .isAbsent)
+      name, kept.note, expiresAfter: lease * 2 + .seconds(1), if: former.map { .hasVersion($0.version) } ?? .isAbsent)
   }
 
   /// Removes the note on a client that has released the lock.

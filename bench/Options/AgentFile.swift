@@ -21,6 +21,7 @@ struct AgentFile: Sendable {
     "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
     "grpc", "otlp", "otlp-header", "log-level", "log-format", "check-http", "check-tcp", "check-command",
     "check-interval", "check-timeout", "check-failures", "check-successes", "check-starts-unavailable",
+    "metrics-address",
   ]
 
   init(_ path: String) throws {
