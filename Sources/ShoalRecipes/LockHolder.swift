@@ -7,7 +7,7 @@ import Shoal
 /// a new client:          new client ID ⇥ ⇥ MEMBER ⇥ DESCRIPTION
 /// a client that renewed: client TOKEN
 /// ```
-/// Members of 0.5 write only the first field, and renew a client's lock only if its value has no others.
+/// Members of 0.5 write only the first field. They recognise a client that has renewed only by that exact value.
 struct LockHolder: Sendable {
   private static let newClient = "new client "
 
