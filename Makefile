@@ -57,7 +57,7 @@ ONLY ?=
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
@@ -200,6 +200,10 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
+diagnosis: shoal-bench ## Grade shoal incident on new random incidents, against its goals.
+	.build/release/shoal-bench diagnose --faults 1 --seed $(FIRST) --expect 'right.mean>=0.95' --expect 'healthy_blamed.mean<=0.01'
+	.build/release/shoal-bench diagnose --faults 2 --seed $(FIRST) --expect 'right.mean>=0.85' --expect 'healthy_blamed.mean<=0.01'
+
 ageing: test-build ## Check that members stop growing amid ever new names, over two days of virtual time. Takes an hour.
 	SHOAL_AGEING_HOURS=24 .ci/test $(TEST) -- --filter AgeingTests
 
@@ -266,13 +270,14 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, embedding, Swift Build, OpenAPI, packages, behaviour.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
 		.ci/step "ageing" $(MAKE) ageing; \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
+		.ci/step "diagnosis of incidents" $(MAKE) diagnosis FIRST=$(FIRST); \
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test $(NATIVE); \
 		.ci/step "embedding" $(MAKE) embedding; \
 		.ci/step "Swift Build" $(MAKE) swiftbuild; \

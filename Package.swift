@@ -170,6 +170,7 @@ let package = Package(
     library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
     library(
       "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
+      [.target(name: "ShoalIncidents", condition: tools)],
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
       lifecycle, embedded: pageFiles.map { "Page/\($0)" } + ["Server/openapi.yaml"]),
@@ -184,10 +185,11 @@ let package = Package(
       products("NIOHTTP2", of: "swift-nio-http2", when: tools), tls,
       products("ServiceLifecycle", of: "swift-service-lifecycle", when: tools), exclude: ["generate", "grpc", "shoal"]),
     library("ShoalSimulator", ["ShoalCore", "ShoalSecurity", "ShoalStore"]),
+    library("ShoalIncidents", ["ShoalCharts", "ShoalCore"]),
     library("ShoalCharts", embedded: ["Page/page.html", "Page/page.css", "Page/page.js"]),
     program(
       "ShoalCLI", ["Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity"],
-      ["CShoalSpawn"], arguments, logging),
+      ["CShoalSpawn", "ShoalIncidents"], arguments, logging),
     example("Hello"),
     example("ShoalDemo", folder: "Demo"),
   ]
@@ -199,7 +201,7 @@ package.targets += [
     name: "ShoalBench",
     dependencies: [
       "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity",
-      "ShoalSimulator",
+      "ShoalIncidents", "ShoalSimulator",
       "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
     ] + nio + logging + arguments,
     path: "bench", exclude: ["results", "rivals", "Support", "RESULTS.md"], resources: [.embedInCode("goals.json")],
@@ -250,7 +252,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     tests(
       "ShoalAdminTests", shared,
       ["ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting"],
-      ["MeshTestSupport"], configurationFiles),
+      ["MeshTestSupport", "ShoalIncidents"], configurationFiles),
     tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
     tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
     // The tests of the next two targets wait for real sockets and processes.
@@ -261,7 +263,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       testTracing, products("Yams", of: "Yams", when: tools),
       exclude: ["Field"]),
     tests(
-      "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalRaft", "ShoalRecipes"],
+      "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalIncidents", "ShoalRaft", "ShoalRecipes"],
       path: "Tests/SystemTests/Field",
       exclude: [
         "consul", "s3", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",

@@ -1,5 +1,7 @@
 #if Tools
 package import ArgumentParser
+import ShoalCore
+import ShoalOptions
 
 /// Measures what Shoal's protocol engine does, how fast, and at what cost.
 @main
@@ -8,40 +10,32 @@ package struct ShoalBench: ParsableCommand {
     commandName: "shoal-bench",
     abstract: "Measure Shoal's own engine in clusters of any size.",
     discussion: """
-      Time is virtual and all randomness comes from --seed, so the same command prints the same figures.
-      Every scenario plots a curve, and accepts network options (--latency, --jitter, --loss, --bandwidth, --regions) and \
-      settings (--preset, --set, --config, --without). A list in an option compares its values. --html, --svg, --csv \
-      and --json write files.
-      With --transport loopback, real nodes run on sockets of 127.0.0.1, and time, CPU and memory are measured on this \
-      machine.
-
-        shoal-bench detect --nodes 1000 --runs 30
-        shoal-bench split --nodes 50 --html split.html
-        shoal-bench disseminate --nodes 10,100,1000 --latency 40ms
-        shoal-bench steady --nodes 90 --regions 3 --region-latency 75ms
+        shoal-bench detect --nodes 1000
+        shoal-bench disseminate --nodes 10,100,1000 --latency 40ms --html update.html
+        shoal-bench advise --nodes 500 --latency 40ms --loss 2%
         shoal-bench run incident.txt --set detection.toleratedFreeze=2s,5s
-        shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
-        shoal-bench converge --nodes 500 --transport loopback
-        shoal-bench goals --quick
+
+      Time is virtual, so a command prints the same figures on every machine. A list in an option compares its values.
       """,
+    version: ShoalVersion.current,
     groupedSubcommands: [
-      CommandGroup(name: "Scenarios", subcommands: scenarios),
       CommandGroup(
-        name: "Summaries",
+        name: "Basic", subcommands: [Detect.self, Disseminate.self, Converge.self, AdviseCommand.self, RunFile.self]),
+      CommandGroup(
+        name: "More",
         subcommands: [
-          AdviseCommand.self, TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self,
-          ReportCommand.self,
-          CompareCommand.self, ViewsCommand.self, LifeguardCommand.self, IdentitiesCommand.self, CRDTCommand.self,
-          BuildCommand.self,
+          Coordinator.self, Split.self, Outage.self, Pause.self, Isolate.self, Leave.self, Churn.self, Steady.self,
+          Metadata.self, Anomaly.self, Rapid.self, ReportCommand.self,
         ]),
       CommandGroup(
-        name: "Single nodes",
+        name: "Shoal's own benchmark",
         subcommands: [
-          MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self, PlacementCommand.self,
-          StoreCommand.self,
-          ActorCommand.self, AgentsCommand.self,
+          TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self, CompareCommand.self,
+          ViewsCommand.self, LifeguardCommand.self, DiagnoseCommand.self, IdentitiesCommand.self, CRDTCommand.self,
+          BuildCommand.self, MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self,
+          PlacementCommand.self, StoreCommand.self, ActorCommand.self, AgentsCommand.self, SimCommand.self,
+          CampaignCommand.self,
         ]),
-      CommandGroup(name: "Checks", subcommands: [SimCommand.self, CampaignCommand.self]),
     ])
 
   static let scenarios: [any ParsableCommand.Type] = [
@@ -54,9 +48,19 @@ package struct ShoalBench: ParsableCommand {
   package static func main() {
     let words = Array(CommandLine.arguments.dropFirst())
     do {
+      try suggestCommand(for: words.first)
       if let sweep = try Sweep(words) { return try Study(sweep.experiments, words: words).run() }
       main(try RunFile.withOptionsOfFile(words))
     } catch { exit(withError: error) }
+  }
+
+  /// Refuses a word that is nearly the name of a command.
+  private static func suggestCommand(for word: String?) throws {
+    let names = configuration.subcommands.compactMap { $0.configuration.commandName } + ["help"]
+    guard let word, !word.hasPrefix("-"), !names.contains(word),
+      let nearest = SpellingSuggestion.nearest(to: word, among: names)
+    else { return }
+    throw ValidationError("\(word.debugDescription) is no command; did you mean \(nearest)?")
   }
 }
 #endif

@@ -51,6 +51,31 @@ package enum ChartTextFormatter {
     figure(value, unit: unit).replacing(#/(\.\d*?)0+ /#) { "\($0.1) " }.replacing(". ", with: " ")
   }
 
+  /// The time of day in UTC, as in `02:10:45`, for seconds since 1970.
+  package static func timeOfDay(_ seconds: Double) -> String {
+    let whole = Int(max(0, seconds).truncatingRemainder(dividingBy: 86_400))
+    return [whole / 3_600, whole / 60 % 60, whole % 60].map { "\($0 < 10 ? "0" : "")\($0)" }.joined(separator: ":")
+  }
+
+  /// Seconds to a tenth, as in `2.7 s`.
+  package static func tenths(_ seconds: Double) -> String { "\(plain((seconds * 10).rounded() / 10)) s" }
+
+  /// A value and its uncertainty, rounded to the first digit of the uncertainty, as in `2.4 s` and `0.2 s`. Counts keep
+  /// their digits.
+  package static func figure(_ value: Double, error: Double, unit: String) -> (value: String, error: String) {
+    guard error > 0, error.isFinite else { return (figure(value, unit: unit), "0") }
+    let step = pow(10, log10(min(error, abs(value) > 0 ? abs(value) / 2 : error)).rounded(.down))
+    let rounded = unit == "1" && value == value.rounded() ? value : (value / step).rounded() * step
+    let errorStep = pow(10, log10(error).rounded(.down))
+    let bound = short((error / errorStep - 1e-9).rounded(.up) * errorStep, unit: unit)
+    // The usual text has a fixed number of decimals, of which those below the step are dropped.
+    guard let match = figure(rounded, unit: unit).wholeMatch(of: #/(\d+)\.(\d+)( .+)/#),
+      let shown = Double("\(match.1).\(match.2)"), shown > 0
+    else { return (figure(rounded, unit: unit), bound) }
+    let decimals = match.2.prefix(max(0, Int((-log10(step * shown / rounded)).rounded())))
+    return ("\(match.1)\(decimals.isEmpty ? "" : ".")\(decimals)\(match.3)", bound)
+  }
+
   /// A number with its noun, as in `1 run` or `3 runs`.
   package static func count(_ number: Int, _ noun: String) -> String {
     "\(grouped(number)) \(noun)\(number == 1 ? "" : "s")"

@@ -16,10 +16,11 @@ package struct HTMLReportPage: Sendable {
   private let title: String
   private let setting: String
   private let findings: [String]
-  private let chart: Chart
+  private let chart: Chart?
   private let command: String
   /// The figures, shown below the chart.
   package var figures: Table?
+  package var timeline: Timeline?
   package var waterfalls: [Waterfall] = []
   /// Says which run the pictures and `details` are about.
   package var runNote = ""
@@ -31,7 +32,7 @@ package struct HTMLReportPage: Sendable {
   ///   - setting: what was measured.
   ///   - findings: the results, as sentences.
   ///   - command: the command that repeats the measurement.
-  package init(title: String, setting: String, findings: [String], chart: Chart, command: String) {
+  package init(title: String, setting: String, findings: [String], chart: Chart?, command: String) {
     self.title = title
     self.setting = setting
     self.findings = findings
@@ -49,7 +50,8 @@ package struct HTMLReportPage: Sendable {
       "title": ChartTextFormatter.markup(title), "setting": ChartTextFormatter.markup(setting),
       "command": ChartTextFormatter.markup(command),
       "findings": findings.map { "<p>\(ChartTextFormatter.markup($0))</p>" }.joined(separator: "\n"),
-      "chart": chart.svg(), "figures": figures.map(Self.html) ?? "", "run": ChartTextFormatter.markup(runNote),
+      "timeline": timeline?.html ?? "", "chart": chart?.svg() ?? "", "figures": figures.map(Self.html) ?? "",
+      "run": ChartTextFormatter.markup(runNote),
       "waterfalls": waterfalls.map(\.html).joined(),
       "details": details.map(Self.html).joined(), "data": data,
       "style": "<style>\n\(String(decoding: PackageResources.page_css, as: UTF8.self))</style>",

@@ -91,6 +91,8 @@ package struct InteractiveChartData: Encodable, Sendable {
     package let frames: [Frame]
     /// The index of the frame that is shown first.
     let first: Int
+    /// The time of day of the first frame, in seconds since 1970. With it, the page shows clock times and judges no list.
+    package var clockOffset: Double?
 
     package init(labels: [String], groupSize: Int, frames: [Frame], first: Int) {
       self.labels = labels

@@ -1,15 +1,26 @@
+import Foundation
+import Programs
 import Shoal
 import ShoalAdmin
+import ShoalCore
+import ShoalIncidents
 import ShoalTesting
 import Testing
+
+extension IncidentReport {
+  fileprivate init(_ mesh: Mesh, seconds: Double) async { self.init(await mesh.collectRecord(seconds: seconds)) }
+}
 
 /// What `shoal incident` makes of faults whose cause is known.
 @Suite(.timeLimit(.minutes(20))) struct IncidentTests {
   /// Plays a fault among seven members, and asks one of them about it 40 s later.
   private func incident(
-    seed: UInt64, _ fault: @escaping @Sendable (TestCluster) async throws -> Void
+    seed: UInt64, hasQuorum: Bool = false, _ fault: @escaping @Sendable (TestCluster) async throws -> Void
   ) async throws -> IncidentReport {
-    try await TestCluster.run(members: 7, seed: seed) { cluster in
+    let configure: @Sendable (inout MeshConfiguration) -> Void = {
+      if hasQuorum { $0.coordination.quorum = .voters(["node-0", "node-1", "node-2"]) }
+    }
+    return try await TestCluster.run(members: 7, seed: seed, configure: configure) { cluster in
       cluster.setClock(of: 1, offset: .seconds(3_600))
       try await cluster.run(for: .seconds(30))
       let start = cluster.elapsed
@@ -20,7 +31,7 @@ import Testing
   }
 
   private func summary(_ report: IncidentReport) -> [String] {
-    report.causes.map { "\($0.kind) \($0.members.joined(separator: " "))" }
+    report.causes.map { "\($0.title) \($0.members.joined(separator: " "))" }
   }
 
   private static func cut(_ side: [Int], for seconds: Int, in cluster: TestCluster) async throws {
@@ -112,8 +123,170 @@ import Testing
         return await IncidentReport(cluster[0], seconds: 20).causes
       }
     }
-    #expect(causes.contains { $0.evidence.hasPrefix("missed by 1 member") })
-    #expect(!causes.contains { $0.evidence.contains("helper") })
+    #expect(causes.count >= 10 && causes.allSatisfy { $0.members == ["node-2"] }, "\(causes)")
+  }
+
+  @Test("the time without a coordinator is reported when the quorum is lost, although there is no failover")
+  func lostQuorum() async throws {
+    let report = try await incident(seed: 1, hasQuorum: true) { cluster in
+      for member in [1, 2] { await cluster.crash(member) }
+      try await cluster.run(for: .seconds(20))
+      for member in [1, 2] { _ = try await cluster.restart(member) }
+    }
+    let vacancy = try #require(report.outage?.withoutCoordinator)
+    #expect(vacancy.count == 1 && (17...23).contains(vacancy.seconds) && report.failovers == [], "\(vacancy)")
+  }
+
+  @Test("a coordinator that stands still does not act, although all members follow it")
+  func pausedCoordinator() async throws {
+    let report = try await incident(seed: 1) { cluster in
+      cluster.pause(0)
+      try await cluster.run(for: .seconds(6))
+      cluster.resume(0)
+    }
+    #expect(abs((report.outage?.withoutCoordinator.seconds ?? 0) - 6) < 0.6 && report.failovers == [])
+  }
+
+  @Test("both sides of a partition without a quorum have a coordinator")
+  func twoCoordinators() async throws {
+    let report = try await incident(seed: 1) { try await Self.cut([0, 1], for: 20, in: $0) }
+    #expect((14...20).contains(report.outage?.withTwoCoordinators.seconds ?? 0), "\(report.outage as Any)")
+  }
+
+  @Test("two members that lose all links are named alone", arguments: 1...3 as ClosedRange<UInt64>)
+  func rack(seed: UInt64) async throws {
+    let report = try await incident(seed: seed) { cluster in
+      cluster.partition([4], from: [6])
+      try await Self.cut([4, 6], for: 12, in: cluster)
+    }
+    #expect(summary(report) == ["partition (each alone) node-4 node-6"])
+    #expect(report.scenario().contains { $0.contains("cut \"node-4\" \"node-6\" separately for 1") })
+  }
+
+  @Test(
+    "a block of one direction is one fault of its real length, also amid loss", arguments: [true, false], [0, 0.04])
+  func oneWay(isInbound: Bool, loss: Double) async throws {
+    let report = try await incident(seed: 1) { cluster in
+      for one in 0..<7 { for other in 0..<7 where one != other { cluster.setLink(from: one, to: other, loss: loss) } }
+      for other in 1..<7 { cluster.cut(from: isInbound ? other : 0, to: isInbound ? 0 : other) }
+      try await cluster.run(for: .seconds(12))
+      cluster.heal()
+    }
+    let cuts = report.causes.filter { $0.kind != .loss }
+    try #require(cuts.map(\.title) == ["partition (\(isInbound ? "inbound" : "outbound"))"], "\(report.causes)")
+    #expect(cuts[0].members == ["node-0"] && abs(cuts[0].start - 10) < 1 && abs((cuts[0].end ?? 0) - 22) < 1.5)
+  }
+
+  @Test("a hang that ends by a kill is a pause and then a crash")
+  func hang() async throws {
+    let report = try await incident(seed: 1) { cluster in
+      cluster.pause(0)
+      try await cluster.run(for: .seconds(14))
+      await cluster.crash(0)
+      _ = try await cluster.restart(0)
+    }
+    try #require(summary(report) == ["pause node-0", "crash node-0", "restart node-0"])
+    #expect(abs(report.causes[0].start - 10) < 1 && abs(report.causes[1].start - 24) < 1)
+  }
+
+  @Test("a member that reaches only a minority reports no deaths, and does not blame the majority")
+  func minority() async throws {
+    try await TestCluster.run(members: 7) { cluster in
+      cluster.partition([3, 4], from: [0, 1, 2, 5, 6])
+      try await cluster.run(for: .seconds(40))
+      let report = await IncidentReport(cluster[3], seconds: 40)
+      #expect(report.outage == nil && report.deaths == [] && report.unreached.count == 5)
+      #expect(summary(report) == ["partition node-3 node-4"])
+    }
+  }
+
+  @Test("faults that no probe fails for are named: a broken link, and blocked UDP", arguments: [true, false])
+  func detours(isLink: Bool) async throws {
+    let report = try await incident(seed: 1) { cluster in
+      if isLink { cluster.partition([4], from: [6]) } else { cluster.blockUDP(of: 4) }
+      try await cluster.run(for: .seconds(40))
+      cluster.heal()
+    }
+    #expect(summary(report) == [isLink ? "partition (one link) node-4 node-6" : "partition (only UDP) node-4"])
+  }
+
+  @Test("the records of release 0.5, which lack the members' own probes, still name a partition's smaller side")
+  func earlierRelease() async throws {
+    var record = try await incident(seed: 1) { try await Self.cut([4, 5], for: 12, in: $0) }.record
+    let known: [MemberObservation.Kind] = [.suspected, .cleared, .died, .left, .replaced, .coordinator, .isolated]
+    record.processes = nil
+    for place in record.histories.indices {
+      record.histories[place].hasProbes = nil
+      record.histories[place].observations.removeAll { !known.contains($0.kind) }
+    }
+    #expect(summary(IncidentReport(record)) == ["partition node-4 node-5"])
+  }
+
+  @Test("shoal incident reads the record of a service that has no agent, and picks one incident by clock times")
+  func embedded() async throws {
+    let text = try await TestCluster.run(members: 5) { cluster in
+      for member in [0, 3] {
+        try await cluster.run(for: .seconds(100))
+        cluster.pause(member)
+        try await cluster.run(for: .seconds(6))
+        cluster.resume(member)
+      }
+      return await cluster[1].incidentRecord(ofLast: .seconds(200))
+    }
+    let start = Date(
+      timeIntervalSince1970: Double(try JSONDecoder().decode(IncidentRecord.self, from: Data(text.utf8)).start) / 1e3)
+    let middle = start.addingTimeInterval(150).formatted(.iso8601)
+    try await withFolder { folder in
+      func incident(_ text: String, _ options: String...) async throws -> FinishedProgram {
+        try text.write(toFile: "\(folder)/a.json", atomically: true, encoding: .utf8)
+        return try await FinishedProgram.run([BuiltPrograms.shoal, "incident", "--file", "\(folder)/a.json"] + options)
+      }
+      let (early, late) = (
+        try await incident(text, "--until", middle).text,
+        try await incident(text, "--since", String(middle.dropFirst(11))).text
+      )
+      #expect(
+        early.hasPrefix("There was no acting coordinator for ") && early.contains("pause: node-0")
+          && !early.contains("pause: node-3"))
+      #expect(
+        late.hasPrefix("A coordinator acted all the time.") && late.contains("pause: node-3")
+          && !late.contains("pause: node-0"))
+      #expect(try await incident(try await incident(text, "--json").text).text == incident(text).text)
+      #expect(try await incident("{}").errors.contains("is no record of an incident"))
+      #expect(
+        try await incident(text, "--since", "1m", "--until", "2m").errors.contains("--until must lie after --since"))
+      // No figure in a file may crash the command.
+      for figure in ["1e308", "-1e308", "0"] {
+        let absurd = text.replacing(/"(time|seconds|started|since|roundTrip|uncertainty)":[0-9.e-]+/) {
+          "\"\($0.1)\":\(figure)"
+        }
+        #expect(try await incident(absurd, "--html", "\(folder)/a.html").status == 0)
+      }
+    }
+  }
+
+  @Test("health names a crash loop and a member that only TCP reaches, and stays healthy")
+  func warningSigns() async throws {
+    try await TestCluster.run(members: 5) { cluster in
+      for _ in 0..<3 {
+        #expect(!cluster[0].health.summary.contains("crashed"))
+        await cluster.crash(4)
+        try await cluster.run(for: .seconds(2))
+        _ = try await cluster.restart(4)
+        try await cluster.settle()
+      }
+      cluster.blockUDP(of: 3)
+      try await cluster.run(for: .seconds(60))
+      for health in [cluster[0].health, cluster[3].health] {
+        #expect(
+          health.level == .well && health.summary.contains("node-4 has crashed 3 times in the last 5 minutes."),
+          "\(health)")
+        #expect(health.summary.contains("Only TCP reaches node-3;"), "\(health)")
+      }
+      cluster.heal()
+      try await cluster.run(for: .seconds(300))
+      #expect(!cluster[0].health.summary.contains(/crashed|TCP/) && !cluster[3].health.summary.contains("TCP"))
+    }
   }
 
   @Test("loss is found with its share, and with the member that it is limited to", arguments: [nil, 2])

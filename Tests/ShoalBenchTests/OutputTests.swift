@@ -31,11 +31,11 @@ import Testing
       for (metric, percent) in [(Metric.t50, 50), (.t99, 99), (.t100, 100)] {
         #expect(try figures(ofCurves: "\(folder)/a.csv", at: percent) == report.figures(metric))
       }
-      let row = try #require(output.firstMatch(of: /t100 +4 +(\S+ m?s) +\S+ m?s +(\S+ m?s)/))
+      let row = try #require(output.firstMatch(of: /t100 +4 +(\S+ m?s) +\S+ m?s +\S+ m?s +(\S+ m?s)/))
       #expect(output.hasSuffix("\(row.1) after its publication (median); the worst of 4 runs takes \(row.2).\n"))
       let image = try text("\(folder)/a.svg")
       #expect(
-        image.contains("Shoal: 100 % at \(row.1), worst run \(row.2)") && image.contains("classic SWIM: 100 % at"))
+        image.contains(", worst run \(row.2)") && image.contains("classic SWIM: 100 % at"))
       #expect(
         output.hasPrefix(
           "One update spreads: 150 members, simulated, latency 40 ms to 40.3 ms, 10 % loss, preset lan, 4 runs\n"))
@@ -112,7 +112,8 @@ import Testing
       statuses: [1])
     let reports = try JSONDecoder().decode([Report].self, from: Data(result.text.utf8))
     #expect(reports.map { $0.command?.contains("toleratedFreeze=1s --") } == [true, false])
-    #expect(result.errors.contains(/B: detection.toleratedFreeze=4s +4\.\d+ s +[45]\.\d+ s +[\d.]+ +significant/))
+    #expect(
+      result.errors.contains(/B: detection.toleratedFreeze=4s +4\.\d+ s +\S+ m?s +[45]\.\d+ s +[\d.]+ +significant/))
     #expect(result.errors.matches(of: /Unmet: .*=(\d)s/).map(\.1) == ["4"])
     let seeds = try await bench("detect --nodes 10 --runs 5 --seed 1,101").text
     #expect(seeds.hasSuffix("which is within the noise.\n"))
@@ -166,14 +167,68 @@ import Testing
     }
   }
 
+  @Test("advise gives the time without a coordinator, under the quorum and the lease of an agent's file")
+  func adviceWithQuorum() async throws {
+    try await withFolder { folder in
+      try "expected-size: 3\nlease: 9\n".write(toFile: "\(folder)/a.yaml", atomically: true, encoding: .utf8)
+      var outages: [Double] = []
+      for option in ["--quorum 3", "--config \(folder)/a.yaml"] {
+        let json = try await bench("advise --nodes 7 --runs 3 --json - \(option)").text
+        let reports = try JSONDecoder().decode([Report].self, from: Data(json.utf8))
+        outages.append(reports.compactMap { $0.figures(.noCoordinator).p50 }.min() ?? 0)
+      }
+      #expect((1...3.5).contains(outages[0]) && outages[1] > 7, "\(outages)")
+    }
+  }
+
+  @Test("the help begins with the basic commands, and slips are named")
+  func slips() async throws {
+    #expect(try await bench("--help").text.contains("BASIC SUBCOMMANDS:\n  detect "))
+    #expect(try await bench("--version").text.contains(/^\d+\.\d+\.\d+/))
+    #expect(try await bench("detcet", statuses: [64]).errors.contains("did you mean detect?"))
+    #expect(try await !bench("report \(#filePath) \(#filePath)", statuses: [1]).errors.contains("DecodingError"))
+    _ = try await bench("detect --nodes 5 --runs 1 --expect dead_everywhere.p50<=1min")
+    _ = try await bench("detect --nodes 5 --runs 1 --expect dead_everywhere.p50<=900ms", statuses: [1])
+  }
+
+  @Test("a median has no more digits than its uncertainty allows")
+  func uncertainty() async throws {
+    #expect(try await bench("detect --nodes 10").text.contains(/dead_everywhere +10 +2\.\d s +\d00 ms +\d\.\d{3} s/))
+  }
+
+  @Test("an interrupted comparison prints the variants that are finished")
+  func interrupted() async throws {
+    // The second variant takes minutes. The command says so only once that variant runs.
+    let script = """
+      "$0" converge --nodes 5,1000 --runs 200 2>"$1/errors" & until grep -q 'This takes about' "$1/errors"; do sleep 0.1; done
+      kill -TERM $!; wait $!
+      """
+    try await withFolder { folder in
+      let result = try await FinishedProgram.run([
+        "/bin/sh", "-c", script, BuiltPrograms.path(of: "shoal-bench"), folder,
+      ])
+      #expect(
+        result.status == 143 && result.text.contains(/A: nodes 5 [\s\S]*Interrupted after 1 of 2 variants/),
+        "\(result.text)")
+    }
+  }
+
+  @Test("random incidents are diagnosed, and no replay differs silently", arguments: [(1, 0.9), (2, 0.8)])
+  func diagnosis(faults: Int, share: Double) async throws {
+    let bounds = "--expect right.mean>=\(share) --expect healthy_blamed.max==0 --expect silent_differences.max==0"
+    _ = try await bench("diagnose --faults \(faults) --nodes 7 --runs 80 \(bounds)")
+  }
+
   @Test("--config takes every option of an agent in a file of another editor, and names a mistyped one")
   func agentFile() async throws {
     try await withFolder { folder in
       let page = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../docs/reference/CONFIGURATION.md")
         .standardized
         .path
-      let used = ["preset": "wan", "tolerated-freeze": "3", "voter": "[a, b, c]", "lease": "1"]
-      let unset = ["config", "expected-size", "tolerated-pause", "policy"]
+      let used = [
+        "preset": "wan", "tolerated-freeze": "3", "voter": "[a, b, c]", "lease": "1", "suspicion": "lifeguard",
+      ]
+      let unset = ["config", "expected-size", "tolerated-pause", "policy", "voter-timeout"]
       let names = try text(page).matches(of: /\n\| `--([a-z-]+)/).map { String($0.1) }.filter { !unset.contains($0) }
       try #require(names.count > 25)
       let file = "\(folder)/<b>&.yaml"
@@ -188,6 +243,7 @@ import Testing
         try report.preset == "wan"
           && report.metrics == Experiment("coordinator --nodes 5 --runs 1 \(twin)").run().metrics)
       #expect(try !text("\(folder)/a.html").contains("<b>&.yaml"))
+      #expect(try text("\(folder)/a.html").contains(/yaml without .*transport/))
 
       try "tolerated-freze: 3".write(toFile: file, atomically: true, encoding: .utf8)
       #expect(

@@ -26,6 +26,16 @@ import Testing
       ("zones 3\nat 1s cut zone-1 for 20s", 4, 0), ("at 1s lose 10% for 20s", 0, 0),
       ("at 1s lose 100% node-2 for 20s", 1, 0), ("at 1s restart all every 5s", 0, nil),
       ("voters node-0 node-1 node-2\nat 1s kill node-0 node-1", 2, 0),
+      ("at 1s cut node-4 inbound for 9s", 1, 0), ("at 1s cut node-4 outbound for 9s", 1, 0),
+      ("at 1s cut node-4 from node-5 for 60s", 0, 0), ("at 1s cut node-4 udp for 30s", 0, 0),
+      ("at 1s cut node-4 tcp for 30s", 0, 0), ("at 1s cut node-4 for 1500ms", 0, 0),
+      ("at 1s cut node-4 rejecting for 1500ms", 1, 0), ("at 1s cut node-4 node-5 separately for 9s", 2, 0),
+      ("at 1s delay 5ms for 9s", 0, 0), ("at 1s delay 9s node-4 for 9s", 1, 0),
+      ("at 1s slow 100ms node-4 for 20s", 0, 0),
+      ("at 1s kill coordinator repeat 3 every 9s", 3, 3), ("at 1s join a b\nat 9s kill b", 1, 0),
+      ("not-eligible 11\nat 1s kill coordinator", 1, 0),
+      ("set coordination.quorum=expectedSize:3\nat 1s kill node-0\nat 60s kill node-1", 2, 2),
+      ("set coordination.quorum=expectedSize:3\nservers 3\nat 1s kill node-0\nat 60s kill node-1", 2, 1),
     ] as [(String, Int, Int?)])
   func faults(lines: String, deaths: Int, failovers: Int?) async throws {
     let expected = "--expect deaths.p50==\(deaths) --expect failovers.p50\(failovers.map { "==\($0)" } ?? ">1")"
@@ -39,9 +49,55 @@ import Testing
       "reconstruction\nmembers \"db \\\"1\\\"\" b c d e\nset detection.toleratedFreeze=1s\nat 5s freeze coordinator for 4s"
     let text = try await run(file, "--set detection.toleratedFreeze=2s,5s").text
     #expect(
-      text.contains("=2s: A majority declared db \"1\" dead in 3 of 3 runs. There was a failover in 3 of 3 runs."))
-    #expect(text.contains("=5s: No member was declared dead by a majority. There was no failover."))
+      text.contains(/=2s: .* A majority declared db "1" dead in 3 of 3 runs. There was a failover in 3 of 3 runs./))
+    #expect(text.contains(/=5s: .* No member was declared dead by a majority. There was no failover./))
     #expect(text.contains("This is a reconstruction") && !text.contains("=1s") && !text.contains("does not change"))
+  }
+
+  @Test("a comparison ranks settings by the outage, which a longer tolerance makes longer although it has no failover")
+  func outage() async throws {
+    let file = "members 7\nvoters node-0 node-1 node-2\nat 5s cut coordinator for 15s"
+    let result = try await run(file, "--set detection.toleratedFreeze=2s,20s --json -")
+    let reports = try JSONDecoder().decode([Report].self, from: Data(result.text.utf8))
+    let outages = reports.compactMap { $0.figures(.noCoordinator).p50 }
+    #expect(outages.count == 2 && (2...5).contains(outages[0]) && (15...17).contains(outages[1]), "\(outages)")
+    #expect(reports[1].figures(.failovers).max == 0)
+    #expect(
+      result.errors.contains(/no_coordinator goes from .* \(detection.toleratedFreeze=2s\) to/), "\(result.errors)")
+  }
+
+  @Test(
+    "a replay that lacks the real outcome says so first, and gives no advice",
+    arguments: [
+      ("", true), ("observed deaths node-1", false), ("observed failovers 2", false),
+      ("observed no-coordinator 9s", false),
+    ])
+  func check(change: String, isReproduced: Bool) async throws {
+    let real =
+      "observed deaths node-0\nobserved failovers 1\nobserved no-coordinator 2.7s\nnot-replayed \"the regions\""
+    let result = try await run(
+      "members 7\n\(real)\n\(change)\nat 5s crash node-0", "--set detection.toleratedFreeze=1s,4s --json -")
+    let first =
+      isReproduced ? "This is a reconstruction. With the original settings, 3 of 3" : "This replay does not reproduce"
+    #expect(result.errors.hasPrefix(first) && result.errors.contains("It lacks the regions."), "\(result.errors)")
+    #expect(
+      result.errors.contains("goes from") == isReproduced
+        && result.errors.contains("where the time went") == isReproduced)
+    #expect(try JSONDecoder().decode([Report].self, from: Data(result.text.utf8))[0].reproduced == isReproduced)
+  }
+
+  @Test("a wait for a dead voter's replacement names the voters' timeout, and not the lease")
+  func voterPhase() async throws {
+    let file = "members 7\nset coordination.quorum=expectedSize:3\nat 5s kill coordinator"
+    let report = try Report(Data(try await run(file, "--json -").text.utf8), name: "report")
+    #expect(
+      report.phases?.max { $0.seconds < $1.seconds }?.setting == "coordination.voterTimeout", "\(report.phases ?? [])")
+  }
+
+  @Test("a member may have the name of a keyword")
+  func keywords() async throws {
+    let text = try await run("members from udp c d e f\nat 1s cut from udp for 9s").text
+    #expect(text.contains("A majority declared from, udp dead in 3 of 3 runs."), "\(text)")
   }
 
   @Test(
@@ -84,8 +140,10 @@ import Testing
       "at 1s crash 0", "at 1s crash 3 for 2s", "at 1s pause 3 for", "at 1s cut zone-1", "at 1s lose lots",
       "at 1s kill \"a",
       "at 7000h kill 1", "at 190h kill all every 9h", "members 5001", "members 1,000", "members a a", "loss 0,5",
-      "loss 95%",
-      "latency 40", "set gossip.fanuot=2", "set detection.toleratedFreeze=20s", "voters x", "sleep 3", "jitter 2ms",
+      "loss 95%", "at 1s kill 1 inbound", "at 1s cut 1 udp tcp", "at 1s cut 1 from", "at 1s cut 1 from node-99",
+      "at 1s cut 1 for 5s repeat 2 every 3s", "at 1s kill 1 repeat 0 every 3s", "at 1s delay 1", "at 1s join node-1",
+      "at 1s join all", "at 1s join 5000", "servers node-99", "observed weather", "observed failovers -1",
+      "latency 40", "set gossip.fanuot=2", "set detection.toleratedPause=1s", "voters x", "sleep 3", "jitter 2ms",
       "at 1s kill \u{1B}[2J",
     ])
   func mistakes(line: String) async throws {

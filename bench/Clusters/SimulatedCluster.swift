@@ -24,7 +24,7 @@ final class SimulatedCluster: Cluster {
   var aliases: [String: String] = [:]
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start, unless
-  /// there is a quorum, which members learn by their joins.
+  /// there is a quorum or there are roles, which members learn by their joins.
   private static let joiningNodes = 64
   static let limit = Duration.seconds(600)
 
@@ -87,7 +87,9 @@ final class SimulatedCluster: Cluster {
   /// - Parameter span: the time over which the members start. With enough time, their seniority follows their numbers.
   func form(over span: Duration) throws {
     let period = plan.configuration.detection.probeInterval
-    if plan.nodes > Self.joiningNodes, plan.configuration.coordination.quorum == .none {
+    if plan.nodes > Self.joiningNodes, plan.configuration.coordination.quorum == .none,
+      world.workers.isEmpty, world.notEligible.isEmpty
+    {
       world.startFormed(plan.nodes)
       // Each member first measures the round trip to each other region, one in a period.
       world.run(for: period * (2 + (plan.conditions.topology?.regions.count ?? 1)))

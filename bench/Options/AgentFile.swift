@@ -10,12 +10,16 @@ struct AgentFile: Sendable {
   let path: String
   /// The settings as options of an agent.
   private let words: [String]
+  /// The settings of the file that change the protocol, but that no scenario has.
+  let ignored: [String]
 
   /// Options that change the protocol. The others name addresses, files and stores, which scenarios do not have.
   private static let used: Set = [
     "preset", "tolerated-freeze", "tolerated-pause", "found-alone-after", "policy", "voter", "expected-size", "lease",
-    "cross-region-timeout",
+    "cross-region-timeout", "voter-timeout", "suspicion",
   ]
+  /// Options that change the protocol, but are not simulated, or concern one member alone.
+  private static let unused: Set = ["transport", "role", "not-eligible", "join-only"]
   /// Options of an agent beyond those of its member.
   private static let ofAgentAlone: Set = [
     "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
@@ -30,6 +34,7 @@ struct AgentFile: Sendable {
     guard file.faults.isEmpty else { throw ValidationError(file.faults.joined(separator: " ")) }
     self.path = path
     words = file.settings.filter { Self.used.contains($0.name) }.flatMap(\.words)
+    ignored = file.settings.map(\.name).filter(Self.unused.contains)
   }
 
   /// Returns the file's settings, and the preset that they build on. Voters become the first members of the cluster.

@@ -74,6 +74,11 @@ struct RunOptions: ParsableArguments, Sendable {
     get throws {
       var configuration = try base.configuration
       for setting in settings { setting.apply(&configuration) }
+      // As at an agent, a pause is tolerated at least as long as a freeze.
+      if !settings.contains(where: { $0.text.hasPrefix("detection.toleratedPause=") }) {
+        configuration.detection.toleratedPause = max(
+          configuration.detection.toleratedPause, configuration.detection.toleratedFreeze)
+      }
       for without in without { configuration.features.subtract(without.feature) }
       return configuration
     }
@@ -82,7 +87,9 @@ struct RunOptions: ParsableArguments, Sendable {
   /// The settings of the members in words.
   var settingFacts: [String] {
     let origins = [
-      usedFile.map { "settings of \($0.path)" }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
+      usedFile.map {
+        "settings of \($0.path)" + ($0.ignored.isEmpty ? "" : " without \($0.ignored.joined(separator: " and "))")
+      }, (config == nil ? preset ?? .lan : preset).map { "preset \($0)" },
     ]
     return origins.compactMap(\.self) + settings.map(\.text) + without.map { "without \($0.name)" }
       + (identities ? ["with identities"] : [])

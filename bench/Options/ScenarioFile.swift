@@ -2,36 +2,12 @@
 import ArgumentParser
 import Foundation
 import Shoal
+import ShoalIncidents
 import Synchronization
 
 /// The file of `shoal-bench run`: members, network and settings, and faults with their times.
 struct ScenarioFile: Sendable {
-  enum Verb: String, CaseIterable { case crash, kill, leave, start, restart, pause, freeze, cut, lose }
-
-  enum Targets {
-    case all, coordinator
-    case share(Double)
-    case count(Int)
-    /// Members, zones or regions.
-    case names([String])
-  }
-
-  /// A line that begins with `at`.
-  struct Step {
-    let line: Int
-    let time: Duration
-    let verb: Verb
-    var targets = Targets.all
-    /// How long the fault lasts; nil if it never ends, or takes a moment.
-    var length: Duration?
-    /// The time from one member to the next; nil for all at once.
-    var interval: Duration?
-    /// The share of lost packets, for `lose`.
-    var percent = 0
-  }
-
-  /// A word of a line. A word in quotes is always a name.
-  private typealias Word = (text: String, isQuoted: Bool)
+  private typealias Word = ScenarioStep.Word
 
   /// Limits beyond which a file is refused.
   static let (byteLimit, memberLimit, stepLimit, optionLimit) = (1 << 20, 5_000, 1_000, 100)
@@ -48,9 +24,21 @@ struct ScenarioFile: Sendable {
   private(set) var names: [String] = []
   private(set) var voters: (line: Int, names: [String]) = (0, [])
   private(set) var options: [(line: Int, name: String, value: String)] = []
-  private(set) var steps: [Step] = []
+  /// The members that are no workers, and those that never coordinate; nil without such a line.
+  private(set) var servers: (line: Int, targets: ScenarioStep.Targets)?
+  private(set) var notEligible: (line: Int, targets: ScenarioStep.Targets)?
+  /// The faults, with one step for each repeat.
+  private(set) var steps: [ScenarioStep] = []
   /// Whether `shoal incident` has derived the faults from observations.
   private(set) var isReconstruction = false
+  /// What happened to the real cluster, and until when; nil if the file does not say.
+  private(set) var observed: OutageSummary?
+  private(set) var observedUntil: Duration?
+  /// Parts of the real cluster that the file lacks.
+  private(set) var notReplayed: [String] = []
+
+  /// The file's members, network and settings as options of `run`.
+  var words: [String] { options.flatMap { ["--\($0.name)", $0.value] } }
 
   static func read(_ path: String) throws -> ScenarioFile {
     try known.withLock { known in
@@ -63,11 +51,16 @@ struct ScenarioFile: Sendable {
   func mistake(_ text: String, in line: Int) -> ValidationError { ValidationError("\(path), line \(line): \(text)") }
 
   private init(_ path: String) throws {
-    self.path = path
     let text: String
     do { text = try TextFile.read(path, limit: Self.byteLimit) } catch {
       throw ValidationError("\(path) cannot be read: \(FileFailure.reason(for: error))")
     }
+    try self.init(text, path: path)
+  }
+
+  /// - Parameter path: what the text is called in errors.
+  init(_ text: String, path: String) throws {
+    self.path = path
     for (place, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { try add(Self.words(of: line), line: place + 1) } catch { throw mistake("\(error)", in: place + 1) }
     }
@@ -116,11 +109,17 @@ struct ScenarioFile: Sendable {
     let rest = Array(words.dropFirst().drop { !$0.isQuoted && ["=", ":"].contains($0.text) })
     switch first.text.dropLast().contains(":") ? "" : keyword {
     case "at":
-      guard steps.count < Self.stepLimit else { throw ValidationError("a file has at most \(Self.stepLimit) faults") }
-      steps.append(try Self.step(rest, line: line))
+      var step = try ScenarioStep(rest, line: line, members: names)
+      guard steps.count + step.repeats.count <= Self.stepLimit else {
+        throw ValidationError("a file has at most \(Self.stepLimit) faults, with their repeats")
+      }
+      for _ in 0..<step.repeats.count {
+        steps.append(step)
+        step.time += step.repeats.period
+      }
     case "members", "nodes":
       if rest.count > 1 || rest.first.map({ $0.isQuoted || $0.text.first?.isLetter == true }) == true {
-        names = try Self.names(rest)
+        names = try ScenarioStep.names(rest)
       }
       guard let count = names.isEmpty ? rest.first.flatMap({ Int($0.text) }) : names.count,
         (2...Self.memberLimit).contains(count)
@@ -128,7 +127,11 @@ struct ScenarioFile: Sendable {
         throw ValidationError("give the number or the names of 2 to \(Self.memberLimit) members, as in: members 50")
       }
       try add(option: "nodes", "\(count)", line: line)
-    case "voters": voters = (line, try Self.names(rest))
+    case "voters": voters = (line, try ScenarioStep.names(rest))
+    case "servers": servers = (line, try ScenarioStep.targets(rest))
+    case "not-eligible": notEligible = (line, try ScenarioStep.targets(rest))
+    case "not-replayed": notReplayed += rest.map(\.text)
+    case "observed": try add(observation: rest)
     case "reconstruction" where rest.isEmpty: isReconstruction = true
     case _ where Self.optionNames.contains(keyword) && !first.text.dropLast().contains(":"):
       let value = rest.map(\.text).joined(separator: keyword == "set" && rest.contains { $0.text == "=" } ? "" : " ")
@@ -137,7 +140,7 @@ struct ScenarioFile: Sendable {
       }
       try add(option: keyword, value, line: line)
     default:
-      let keywords = ["at", "members", "voters"] + Self.optionNames
+      let keywords = ["at", "members", "voters", "servers", "not-eligible", "observed"] + Self.optionNames
       throw ValidationError(
         "a line begins with one of these words, not with \(first.text.prefix(40)): \(keywords.joined(separator: ", "))")
     }
@@ -153,62 +156,21 @@ struct ScenarioFile: Sendable {
     options.append((line, name, value))
   }
 
-  private static func names(_ words: [Word]) throws -> [String] {
-    if let number = words.first(where: { !$0.isQuoted && $0.text.wholeMatch(of: /[0-9.,%]+/) != nil }) {
-      throw ValidationError("\(number.text) stands among names; put a name of digits in quotes")
+  private mutating func add(observation words: [Word]) throws {
+    var summary = observed ?? OutageSummary()
+    let values = Array(words.dropFirst())
+    switch words.first?.text {
+    case "deaths": summary.dead = Set(values.map(\.text))
+    case "no-coordinator" where values.count == 1:
+      summary.secondsWithoutCoordinator = try ScenarioStep.time(values[0]) / .seconds(1)
+    case "until" where values.count == 1: observedUntil = try ScenarioStep.time(values[0])
+    case "failovers" where values.count == 1 && UInt16(values[0].text) != nil:
+      summary.failovers = Int(values[0].text) ?? 0
+    default:
+      throw ValidationError(
+        "after \"observed\", write no-coordinator TIME, deaths NAMES, failovers NUMBER or until TIME")
     }
-    guard Set(words.map(\.text)).count == words.count, !words.isEmpty else {
-      throw ValidationError("name each member once")
-    }
-    return words.map(\.text)
-  }
-
-  private static func step(_ words: [Word], line: Int) throws -> Step {
-    func time(_ word: Word) throws -> Duration {
-      guard let time = try? Quantity.duration(word.text.lowercased()), time <= timeLimit else {
-        throw ValidationError(
-          "\(word.text.prefix(40)) is not a time of up to eight days, such as 500ms, 10s, 2min or 1h")
-      }
-      return time
-    }
-    let start = try words.first.map(time)
-    guard let start, words.count > 1, let verb = Verb(rawValue: words[1].text.lowercased()) else {
-      let verbs = Verb.allCases.map(\.rawValue).joined(separator: ", ")
-      throw ValidationError("write a time and one of these faults, as in \"at 10s crash 30%\": \(verbs)")
-    }
-    var (step, rest) = (Step(line: line, time: start, verb: verb), words.dropFirst(2))
-    func take(_ keyword: String) throws -> Duration? {
-      guard let place = rest.firstIndex(where: { !$0.isQuoted && $0.text.lowercased() == keyword }) else { return nil }
-      guard place + 1 < rest.endIndex else { throw ValidationError("a time must follow \"\(keyword)\"") }
-      defer { rest.removeSubrange(place...place + 1) }
-      return try time(rest[place + 1])
-    }
-    (step.length, step.interval) = (try take("for"), try take("every"))
-    guard step.length == nil || [.pause, .freeze, .cut, .lose].contains(verb) else {
-      throw ValidationError("\(verb) takes a moment; leave out \"for\", and add a line that starts the member again")
-    }
-    if verb == .lose {
-      guard let percent = rest.popFirst()?.text.wholeMatch(of: /([0-9]{1,3})%/).flatMap({ Int($0.1) }), percent <= 100
-      else {
-        throw ValidationError("write the lost packets in whole percent, as in: at 10s lose 20% for 30s")
-      }
-      step.percent = percent
-    }
-    guard let first = rest.first else {
-      guard verb == .lose else { throw ValidationError("name the members: a name, a zone, 3, 30%, coordinator or all") }
-      return step
-    }
-    let word = rest.count == 1 && !first.isQuoted ? first.text.lowercased() : ""
-    if word == "coordinator" {
-      step.targets = .coordinator
-    } else if word.hasSuffix("%") {
-      step.targets = .share(try Quantity.share(word))
-    } else if let count = Int(word) {
-      step.targets = .count(count)
-    } else if word != "all" {
-      step.targets = .names(try names(Array(rest)))
-    }
-    return step
+    observed = summary
   }
 }
 #endif

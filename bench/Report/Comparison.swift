@@ -12,8 +12,10 @@ struct Comparison {
     let worst: Double?
     /// The value of each run; nil in reports of earlier releases.
     let byRun: [Double?]?
+    /// The median with the digits that its runs justify, and its uncertainty.
+    let medianText: String
+    let errorText: String
 
-    var medianText: String { ChartTextFormatter.figure(median, unit: unit) }
     var worstText: String { ChartTextFormatter.figure(worst, unit: unit) }
 
     func difference(from other: Entry) -> Difference? {
@@ -41,19 +43,22 @@ struct Comparison {
     reports.map { name, report in
       let (figures, byRun) = (report.metrics[metric], report.byRun?[metric])
       let worst = isBetterWhenHigher(metric) ? byRun?.compactMap(\.self).min() : figures?.max
-      return Entry(name: name, unit: figures?.unit ?? "1", median: figures?.p50, worst: worst, byRun: byRun)
+      let text = figures?.median(byRun: byRun)
+      return Entry(
+        name: name, unit: figures?.unit ?? "1", median: figures?.p50, worst: worst, byRun: byRun,
+        medianText: text?.value ?? "-", errorText: text?.error ?? "-")
     }
   }
 
   /// A row for each metric and report.
   var rows: [[String]] {
-    [["metric", "variant", "median", "worst", "ratio to A", "difference"]]
+    [["metric", "variant", "median", "±", "worst", "ratio to A", "difference"]]
       + metrics.flatMap { metric in
         let entries = entries(metric)
         return entries.enumerated().map { place, entry in
           [
             place == 0 ? metric : "", "\(Chart.letter(ofLine: place)): \(entry.name)", entry.medianText,
-            entry.worstText,
+            entry.errorText, entry.worstText,
           ]
             + (place == 0
               ? ["", ""] : [entry.ratio(to: entries[0]), entry.difference(from: entries[0])?.rawValue ?? ""])

@@ -2,7 +2,7 @@
 import ArgumentParser
 import ShoalCharts
 
-/// A bound on one figure, such as `dead_everywhere.p50<=2.7`, in the metric's unit.
+/// A bound on one figure, such as `dead_everywhere.p50<=2.7`, in the metric's unit, or as a time or a percentage.
 package struct Expectation: Sendable {
   package let metric: Metric
   package let figure: String
@@ -35,8 +35,11 @@ package struct Expectation: Sendable {
     guard let metric = metrics.first(where: { $0.name == names[0] }) else {
       throw error("names no metric of this command")
     }
-    guard let bound = Double(plain[start...].dropFirst(comparison.count)), bound.isFinite else {
-      throw error("has no number as its bound")
+    let number = String(plain[start...].dropFirst(comparison.count))
+    let withUnit =
+      metric.unit == "s" ? (try? Quantity.duration(number)).map { $0 / .seconds(1) } : try? Quantity.share(number)
+    guard let bound = Double(number) ?? withUnit, bound.isFinite else {
+      throw error("has no number\(metric.unit == "s" ? " or time" : "") as its bound")
     }
     self.metric = metric
     figure = names[1]

@@ -44,6 +44,18 @@ package struct Figures: Codable, Sendable, Equatable {
     }
   }
 
+  /// The median with the digits that its runs justify, and half the width of its 95 % confidence interval. The interval
+  /// comes from the ranks of the runs' medians; below nine runs it spans them all. It is nil for one run.
+  func median(byRun: [Double?]?) -> (value: String, error: String?) {
+    let runs = (byRun ?? []).map { $0 ?? .infinity }.sorted()
+    let rank = Swift.max(0, Int(Double(runs.count - 1) / 2 - 0.98 * Double(runs.count).squareRoot()))
+    guard let p50, runs.count > 1, runs[runs.count - 1 - rank].isFinite else {
+      return (ChartTextFormatter.figure(p50, unit: unit), nil)
+    }
+    let text = ChartTextFormatter.figure(p50, error: (runs[runs.count - 1 - rank] - runs[rank]) / 2, unit: unit)
+    return (text.value, text.error)
+  }
+
   /// Writes null for a figure that is not known, so that every key is always there.
   package func encode(to encoder: any Encoder) throws {
     var container = encoder.container(keyedBy: CodingKeys.self)
@@ -65,10 +77,8 @@ package struct Samples: Sendable {
 
   /// Where the time of the first curve went; empty if that is not known.
   var phases: [Phase] = []
-  /// The names of the members that the metric `deaths` counts.
-  var dead: [String] = []
-  /// The lines of a scenario's file whose faults have found no member.
-  var idleLines: [Int] = []
+  /// The outage and the faults, for a scenario's file.
+  var play: ScenarioPlay.Result?
 
   mutating func add(_ curve: ConvergenceCurve) { curves.append(curve) }
 

@@ -81,6 +81,10 @@ package struct Metric: Sendable, Hashable {
   /// Share of the members under a fault that no other member declared dead.
   package static let survived = Metric("survived", "1")
 
+  /// Total time in which no reachable member was followed as coordinator by most reachable members.
+  package static let noCoordinator = Metric("no_coordinator", "s")
+  /// Total time in which most reachable members listed an unreachable member as living, or a reachable one as dead.
+  package static let wrongViews = Metric("wrong_views", "s")
   /// Members that most other members held dead at one time, rightly or not.
   package static let deaths = Metric("deaths", "1")
   /// How often most members turned to another coordinator.

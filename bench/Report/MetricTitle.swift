@@ -49,6 +49,8 @@ enum MetricTitle {
       (.wronglyUnavailable, "healthy members that drained themselves"),
       (.viewChanges, "view changes"),
       (.survived, "share of affected members that are never declared dead"),
+      (.noCoordinator, "time without an acting coordinator"),
+      (.wrongViews, "time in which most member lists are wrong"),
       (.deaths, "members that most others declared dead"),
       (.failovers, "changes of the coordinator"),
       (.cpuSeconds, "CPU time of all members"),

@@ -34,13 +34,6 @@ package struct Phase: Codable, Sendable, Equatable {
       network.latency + network.jitter
       + (network.topology.map { $0.regionLatencies?.upperBound ?? $0.zoneLatency } ?? .zero)
     for (wait, length) in withWholeSuspicions(path) {
-      // With a quorum, the same timer first waits for a stable list, and then for the lease.
-      let isSettling =
-        plan.configuration.coordination.quorum == .none || length == plan.configuration.coordination.settleTime
-      if wait == .timer(.coordination), isSettling {
-        add(Phase("the next coordinator waits for a stable list", "coordination.settleTime"), length)
-        continue
-      }
       add(Phase(wait, in: plan), wait == .network ? min(length, longestTrip) : length)
       if wait == .network { add(Phase(.redial, in: plan), length - longestTrip) }
     }
@@ -54,7 +47,7 @@ package struct Phase: Codable, Sendable, Equatable {
     var (path, last) = (path, Int?.none)
     for place in path.indices {
       let wait = path[place].wait
-      if wait == .timer(.suspicion) || wait == .suspicionOfPause {
+      if wait == .timer(.suspicion) || wait == .purpose(.pause) {
         for between in (last ?? place)..<place { path[between].wait = wait }
         last = place
       } else if wait != .network, wait != .timer(.probeStep) {
@@ -68,6 +61,10 @@ package struct Phase: Codable, Sendable, Equatable {
     let (features, network) = (plan.configuration.features, plan.conditions)
     let isLossy = network.lossPerMillion > 0 || plan.fault != nil
     let loss = isLossy ? "--loss" : network.topology?.lossPerMillion ?? 0 > 0 ? "--region-loss" : nil
+    // On a near network, a ping waits for the shortest timeout whatever the latency is.
+    let isNear =
+      network.topology?.regionLatencies == nil
+      && Nanoseconds(network.latency * 2 + network.jitter * 3) < RoundTripEstimate.floor
     self =
       switch wait {
       case .network:
@@ -79,13 +76,19 @@ package struct Phase: Codable, Sendable, Equatable {
       case .disk: Phase("a vote is written to disk")
       case .scenario: Phase("a step of the scenario, such as a restart")
       case .pingOfDead, .timer(.heal): Phase("until a dead member is pinged again")
-      case .suspicionOfPause: Phase("suspicion of a paused process", "detection.toleratedPause")
+      case .purpose(.pause): Phase("suspicion of a paused process", "detection.toleratedPause")
+      case .purpose(.lossTest): Phase("a member tests whether it still loses packets", "detection.probeInterval")
+      case .purpose(.settling): Phase("the next coordinator waits for a stable list", "coordination.settleTime")
+      case .purpose(.lease): Phase("a lease runs out or is renewed", "coordination.leaseTime")
+      case .purpose(.missingVoter): Phase("a dead voter keeps its vote", "coordination.voterTimeout")
       case .timer(.suspicion):
         Phase("suspicion", features.contains(.shortWindow) ? "detection.toleratedFreeze" : "detection.probeInterval")
       case .timer(.probe), .timer(.reap): Phase("until the next probe", "detection.probeInterval")
       case .timer(.standIn), .timer(.sweep): Phase("until an extra probe")
       case .timer(.probeStep), .timer(.pendingPing), .timer(.dialRequest):
-        Phase("pings time out", features.contains(.adaptiveTimeout) ? "--latency" : "detection.probeInterval")
+        Phase(
+          "pings time out", features.contains(.adaptiveTimeout) ? isNear ? nil : "--latency" : "detection.probeInterval"
+        )
       case .timer(.cut): Phase("a silent region is awaited", "detection.crossRegionTimeout")
       case .timer(.comeback): Phase("a returning member proves its link", "detection.returnProof")
       case .timer(.gossip), .timer(.farewell): Phase("until the next round of gossip", "gossip.interval")
@@ -98,8 +101,7 @@ package struct Phase: Codable, Sendable, Equatable {
       case .timer(.cohort), .timer(.checkRound): Phase("the seed node gathers joiners")
       case .timer(.redial), .timer(.joiner), .timer(.check):
         Phase("a step of a join is repeated", loss)
-      case .timer(.coordination):
-        Phase("the old lease runs out", "coordination.leaseTime")
+      case .timer(.coordination), .purpose(.usual): Phase("a step of an election is repeated")
       }
   }
 

@@ -27,6 +27,8 @@ package struct Report: Codable, Sendable {
   package private(set) var byRun: [String: [Double?]]?
   /// Where the time of the median run went. Only simulated scenarios have phases.
   package var phases: [Phase]?
+  /// For the replay of an incident: whether its original settings give the real outcome.
+  package var reproduced: Bool?
   /// The figures as the command has printed them, if it lays them out itself.
   package var markdown: String?
   /// For each figure that a goal bounds, its values in the latest separate runs of the command, oldest first. Only the
@@ -37,7 +39,7 @@ package struct Report: Codable, Sendable {
 
   private enum CodingKeys: String, CodingKey {
     case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics,
-      phases, markdown
+      phases, reproduced, markdown
     case byRun = "by_run"
     case goalRuns = "goal_runs"
   }
@@ -91,7 +93,7 @@ package struct Report: Codable, Sendable {
       if (try? JSONDecoder().decode([Self].self, from: data)) != nil {
         throw StepFailure("'\(name)' holds the reports of several variants; take one out, as with: jq '.[0]'")
       }
-      throw StepFailure("'\(name)' is not a report of shoal-bench, as --json writes them: \(error)")
+      throw StepFailure("'\(name)' is not a report of shoal-bench, as --json writes them.")
     }
   }
 
@@ -138,8 +140,18 @@ package struct Report: Codable, Sendable {
       }
   }
 
-  /// `rows` for a terminal. Each row ends with what its metric means.
+  /// `rows` with the uncertainty of each median beside it, and without the digits that it makes meaningless.
+  var estimatedRows: [[String]] {
+    guard byRun != nil, runs > 1, let column = rows[0].firstIndex(of: "p50"), column > 0 else { return rows }
+    return rows.enumerated().map { place, row in
+      let median = place == 0 ? (value: "p50", error: "±") : metrics[row[0]]?.median(byRun: byRun?[row[0]])
+      return row[..<column] + [median?.value ?? "-", median?.error ?? "-"] + row[(column + 1)...]
+    }
+  }
+
+  /// `estimatedRows` for a terminal. Each row ends with what its metric means.
   var table: String {
+    let rows = estimatedRows
     let explained = rows.dropFirst().map { $0 + [MetricTitle.of($0[0]) == $0[0] ? "" : MetricTitle.of($0[0])] }
     return ChartTextFormatter.table([rows[0] + ["meaning"]] + explained, leftAligned: [rows[0].count])
   }

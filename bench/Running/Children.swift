@@ -9,6 +9,7 @@ import Synchronization
 package enum Children {
   /// For each process ID, how to end the program with a signal.
   private static let endings = Mutex<[Int32: @Sendable (Int32) -> Void]>([:])
+  private static let lastWords = Mutex<(@Sendable () -> Void)?>(nil)
 
   /// Starts a server, which is killed when a signal ends the benchmark.
   static func server(_ start: () throws -> StartedProgram) rethrows -> StartedProgram {
@@ -34,17 +35,31 @@ package enum Children {
     }
   }
 
-  private static func add(
-    _ start: () throws -> StartedProgram, ending: @escaping @Sendable (StartedProgram, Int32) -> Void
-  ) rethrows -> StartedProgram {
+  /// Lets `action` print the results so far when a signal ends the benchmark.
+  static func atInterrupt(_ action: @escaping @Sendable () -> Void) {
+    lastWords.withLock { $0 = action }
+    catchSignals()
+  }
+
+  /// Waits while the handler of a signal ends the process.
+  static func awaitEnd() { endings.withLock { _ in } }
+
+  private static func catchSignals() {
     CaughtSignals.handle([SIGHUP, SIGINT, SIGTERM].filter { !CaughtSignals.isIgnored($0) }) { number in
       // The process ends under the lock, so no further program starts.
       endings.withLock { endings in
         for end in endings.values { end(number) }
+        lastWords.withLock { $0 }?()
         CaughtSignals.raiseUncaught(number)
         exit(128 + number)
       }
     }
+  }
+
+  private static func add(
+    _ start: () throws -> StartedProgram, ending: @escaping @Sendable (StartedProgram, Int32) -> Void
+  ) rethrows -> StartedProgram {
+    catchSignals()
     return try endings.withLock { endings in
       let program = try start()
       endings[program.processID] = { ending(program, $0) }

@@ -83,8 +83,10 @@ package struct Experiment: Sendable {
 
   /// Plays all runs, and returns their curves with the report.
   ///
-  /// - Parameter isRecording: whether the details of the slowest simulated run are kept.
-  func play(label: String = "", isRecording: Bool = false) throws -> Outcome {
+  /// - Parameters:
+  ///   - isRecording: whether the details of the slowest simulated run are kept.
+  ///   - later: the work that follows, as a multiple of this experiment's.
+  func play(label: String = "", isRecording: Bool = false, later: Double = 0) throws -> Outcome {
     let options = scenario.options
     var configuration = try options.configuration
     scenario.configure(&configuration)
@@ -92,7 +94,7 @@ package struct Experiment: Sendable {
       nodes: scenario.nodes, configuration: configuration, conditions: options.network.conditions,
       fault: options.network.bursts, isRecorded: isRecording, hasIdentities: options.identities,
       goal: scenario is Steady ? nil : scenario.question.goal)
-    let progress = Progress(label: label, runs: scenario.runs)
+    let progress = Progress(label: label, runs: scenario.runs, later: later)
     let (runs, slowest) =
       try options.transport == .simulated ? simulate(plan, progress) : (playReal(plan, progress), nil)
     let samples = runs.reduce(into: Samples()) { $0.append($1) }
@@ -102,7 +104,9 @@ package struct Experiment: Sendable {
     var report = Report(
       type(of: scenario).name, command: words.withoutFiles.joined(separator: " "), transport: options.transport,
       nodes: scenario.nodes, seed: options.seed, runs: scenario.runs, preset: try options.base.preset,
-      figures: scenario.metrics.map { ($0, samples.figures(of: $0)) },
+      figures: scenario.metrics.filter { samples.has($0) || !(scenario is RunFile) }.map {
+        ($0, samples.figures(of: $0))
+      },
       isValid: guarded ?? 0 <= RealCluster.guardedLimit,
       samplesByRun: runs)
     report.phases = runs.phases.first.flatMap { $0.phases.isEmpty ? nil : $0.phases }

@@ -2,9 +2,9 @@
 import ShoalCharts
 
 /// What the runs of one experiment have measured.
-struct Outcome {
+struct Outcome: Sendable {
   let experiment: Experiment
-  let report: Report
+  var report: Report
   /// What each run has measured, in the order of the seeds.
   let runs: [Samples]
   /// The details of the slowest run; nil when none were recorded.
@@ -18,7 +18,8 @@ struct Outcome {
 
   /// A figure of a metric over all runs, also if the report leaves the metric out.
   func median(_ metric: Metric) -> String {
-    ChartTextFormatter.figure(runs.reduce(into: Samples()) { $0.append($1) }.figures(of: metric).p50, unit: metric.unit)
+    let byRun = runs.filter { $0.has(metric) }.map { $0.figures(of: metric).p50 }
+    return runs.reduce(into: Samples()) { $0.append($1) }.figures(of: metric).median(byRun: byRun).value
   }
 
   var line: ChartLine { ChartLine(experiment.name, curves: Array(curves.joined())) }
@@ -39,8 +40,9 @@ struct Outcome {
         + "when the time limit is reached\(falseDeaths ?? "")."
     }
     func after(_ time: Double) -> String { ChartTextFormatter.figure(time, unit: "s") }
-    var sentence =
-      "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
+    let ends = curves.map { run in Figures(of: run.map { $0.value(percent: 100) ?? .infinity }, unit: "s").p50 }
+    let estimate = Figures(of: [median], unit: "s").median(byRun: ends).value
+    var sentence = "All members \(question.knowledge) \(median == 0 ? "at" : "\(estimate) after") \(question.origin)"
     if let slowest = line.spread?.slowest {
       let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never finishes"
       sentence += " (median); the worst of \(ChartTextFormatter.count(count, unit)) \(worst)"

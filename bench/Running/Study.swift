@@ -1,9 +1,11 @@
 #if Tools
 import ArgumentParser
 import ShoalCharts
+import ShoalIncidents
+import Synchronization
 
 /// Runs the experiments of one command line, and shows their results: in the terminal, and in the files asked for.
-struct Study {
+struct Study: Sendable {
   private let experiments: [Experiment]
   private let words: [String]
 
@@ -28,43 +30,94 @@ struct Study {
     return (common + (isSweep ? ["\(experiments.count) variants"] : [])).joined(separator: ", ")
   }
 
+  /// The finished variants, and why the others have no result.
+  private final class Results: Sendable {
+    let state = Mutex<(outcomes: [Outcome], failures: [String], isShown: Bool)>(([], [], false))
+
+    /// Returns the results to the first caller alone, since a signal may come while they are shown.
+    func take() -> (outcomes: [Outcome], failures: [String])? {
+      state.withLock { exchange(&$0.isShown, with: true) ? nil : ($0.outcomes, $0.failures) }
+    }
+  }
+
+  private func show(_ text: String) {
+    let options = scenario.options
+    if (options.files.paths + [options.output.json]).contains("-") { Terminal.note(text) } else { Terminal.say(text) }
+  }
+
   func run() throws {
-    let (output, files) = (scenario.options.output, scenario.options.files)
-    try output.begin()
+    let files = scenario.options.files
+    try scenario.options.output.begin()
     try files.begin()
-    let show = (files.paths + [output.json]).contains("-") ? Terminal.note : Terminal.say
+    let check = try (scenario as? RunFile).flatMap(ReplayCheck.init)
+    if let check { show("\(check.sentence)\n") }
     show("\(title): \(setting)\n")
-    var (outcomes, failures) = ([Outcome](), [String]())
-    for (place, experiment) in experiments.enumerated() {
-      let label = isSweep ? "variant \(place + 1) of \(experiments.count): " : ""
-      do {
-        outcomes.append(try experiment.play(label: label, isRecording: !isSweep && files.html != nil))
-      } catch let failure as StepFailure where isSweep {
-        failures.append("\(experiment.name) has no result. \(failure)")
+    let results = Results()
+    if isSweep {
+      Children.atInterrupt {
+        guard let (outcomes, failures) = results.take() else { return }
+        let note = "Interrupted after \(outcomes.count + failures.count) of \(experiments.count) variants."
+        guard !outcomes.isEmpty else { return Terminal.note(note) }
+        try? present(outcomes, failures: failures + [note], check: check)
       }
     }
+    let work = experiments.map { Double($0.scenario.nodes * $0.scenario.runs) }
+    for (place, experiment) in experiments.enumerated() {
+      let label = isSweep ? "variant \(place + 1) of \(experiments.count): " : ""
+      let later = work.dropFirst(place + 1).reduce(0, +) / work[place]
+      do {
+        var outcome = try experiment.play(label: label, isRecording: !isSweep && files.html != nil, later: later)
+        if (scenario as? RunFile)?.file.observed != nil { outcome.report.reproduced = check?.isReproduced }
+        results.state.withLock { $0.outcomes.append(outcome) }
+      } catch let failure as StepFailure where isSweep {
+        results.state.withLock { $0.failures.append("\(experiment.name) has no result. \(failure)") }
+      }
+    }
+    // After a signal, its handler shows the results and ends the process.
+    guard let (outcomes, failures) = results.take() else { return Children.awaitEnd() }
     guard !outcomes.isEmpty else { throw StepFailure(failures.joined(separator: "\n")) }
+    try present(outcomes, failures: failures, check: check)
+  }
+
+  private func present(_ outcomes: [Outcome], failures: [String], check: ReplayCheck?) throws {
+    let (output, files, replay) = (scenario.options.output, scenario.options.files, scenario as? RunFile)
+    let givesAdvice = check?.isReproduced != false
     var chart = scenario.question.chart
     chart.lines = outcomes.map(\.line)
     let comparison = Comparison(outcomes.map { ($0.experiment.name, $0.report) })
-    let rows = isSweep ? comparison.rows : outcomes[0].report.rows
-    let finding = isSweep ? comparison.finding(about: scenario.question.metric) : scenario.finding(in: outcomes[0])
-    var remarks = failures + outcomes.flatMap(\.report.remarks) + comparison.remarks + idleSettings(comparison)
-    remarks += (scenario as? RunFile)?.remarks(on: outcomes) ?? []
+    let rows = isSweep ? comparison.rows : outcomes[0].report.estimatedRows
+    let outages = outcomes.compactMap { outcome in
+      replay.map {
+        isSweep
+          ? "\(outcome.experiment.name): \($0.outage(in: outcome)) \($0.consequences(in: outcome))"
+          : $0.outage(in: outcome)
+      }
+    }
+    let ranked =
+      replay == nil
+      ? scenario.question.metric : outcomes.allSatisfy { $0.runs[0].has(.noCoordinator) } ? .noCoordinator : .wrongViews
+    var finding = isSweep ? comparison.finding(about: ranked) : scenario.finding(in: outcomes[0])
+    if !givesAdvice { finding = "These figures are not those of the incident, since the replay does not reproduce it." }
+    var remarks = failures + outcomes.flatMap(\.report.remarks) + (replay?.idleLines(in: outcomes) ?? [])
+    if givesAdvice { remarks += comparison.remarks + idleSettings(comparison, ranked) }
     let table =
       isSweep ? ChartTextFormatter.table(rows, leftAligned: [1, rows[0].count - 1]) : outcomes[0].report.table
     let paths =
-      isSweep
-      ? outcomes.enumerated().map { ("median of \(Chart.letter(ofLine: $0))", $1.runs.phases[0].phases) }
-      : outcomes[0].runs.phases
+      !givesAdvice
+      ? []
+      : isSweep
+        ? outcomes.enumerated().map { ("median of \(Chart.letter(ofLine: $0))", $1.runs.phases[0].phases) }
+        : outcomes[0].runs.phases
+    if !outages.isEmpty, givesAdvice { show(outages.joined(separator: "\n") + "\n") }
     show(([chart.text, table] + [Phase.table(of: paths)].compactMap(\.self)).joined(separator: "\n\n") + "\n")
 
     var compared = outcomes
-    if wantsClassic {
+    if wantsClassic, givesAdvice {
       do {
         compared.append(try experiments[0].classic.play(label: "classic SWIM, for comparison: "))
         chart.lines.append(compared[1].line)
-        remarks.insert("Classic SWIM, for comparison. \(scenario.finding(in: compared[1]))", at: 0)
+        let outage = replay.map { "\($0.outage(in: compared[1])) " } ?? ""
+        remarks.insert("Classic SWIM, for comparison. \(outage)\(scenario.finding(in: compared[1]))", at: 0)
         if paths[0].phases.contains(where: { $0.setting == "detection.toleratedFreeze" }) {
           compared.append(try experiments[0].patient.play(label: "with the timeout of classic SWIM: "))
           let (timeout, time) = (
@@ -81,9 +134,14 @@ struct Study {
     try files.write(
       page: {
         var page = HTMLReportPage(
-          title: title, setting: setting, findings: [finding] + remarks, chart: chart,
+          title: title, setting: setting,
+          findings: [check?.sentence].compactMap(\.self) + (givesAdvice ? outages : []) + [finding] + remarks,
+          chart: chart,
           command: words.withoutFiles.shellCommand)
         page.figures = HTMLReportPage.Table("Figures", rows: rows)
+        if !isSweep, let play = outcomes[0].runs[0].play {
+          page.timeline = play.timeline(scenario.runs > 1 ? "Timeline of the first run" : "Timeline")
+        }
         page.waterfalls = paths.map(Phase.waterfall)
         outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
         if let terms { page.details.insert(HTMLReportPage.Table("Timeouts and traffic", rows: terms), at: 0) }
@@ -114,10 +172,9 @@ struct Study {
   }
 
   /// Says why settings have no effect: those that no scenario uses, and those whose values all give one result.
-  private func idleSettings(_ comparison: Comparison) -> [String] {
+  private func idleSettings(_ comparison: Comparison, _ metric: Metric) -> [String] {
     let given = Set(experiments.flatMap { $0.scenario.options.settings.map(\.text) })
     let values = Dictionary(grouping: given) { String($0.prefix { $0 != "=" }) }
-    let metric = scenario.question.metric
     let areEqual = scenario.metrics.allSatisfy(comparison.areEqual)
     return values.keys.sorted().filter { $0.hasPrefix("messaging.") || areEqual && values[$0]?.count != 1 }.map {
       "\($0) does not change \(metric.name) here, because \(ProtocolSetting.reasonForNoEffect(of: $0))."

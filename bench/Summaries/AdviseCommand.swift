@@ -9,10 +9,11 @@ struct AdviseCommand: ParsableCommand {
     commandName: "advise",
     abstract: "Try a few settings on your network, and recommend one.",
     discussion: """
-      Under each setting the cluster idles, up to ten machines freeze one after the other, and then one crashes. A setting is safe if it
-      tolerates the freeze and no healthy member is declared dead. The fastest safe setting within --traffic is recommended, or else the safe
+      Under each setting the cluster idles, up to ten machines freeze one after the other, then one crashes, and then \
+      the coordinator. A setting is safe if it tolerates the freeze and no healthy member is declared dead. Of the safe \
+      settings within --traffic, the one with the shortest time without a coordinator is recommended, or else the safe \
       one with the least traffic. Exits 1 when none is safe.
-      Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02
+      Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02 --quorum 3
       """)
 
   @Option(parsing: .unconditional, help: "How many nodes: one number, since advise compares settings only.")
@@ -36,10 +37,21 @@ struct AdviseCommand: ParsableCommand {
   @Option(parsing: .unconditional, help: "How many runs of each setting. Default: 3 to 20, fewer for more nodes.")
   var runs: Int?
 
+  @Option(parsing: .unconditional, help: "Number of voters, 3 to 31. Default: those of --config, or no quorum.")
+  var quorum: Int?
+
+  @Option(
+    help: ArgumentHelp(
+      "The configuration file of an agent. Its settings are tried too, and all others keep its quorum and lease.",
+      valueName: "file"), transform: AgentFile.init)
+  var config: AgentFile?
+
   /// Settings that both an agent's file and a Swift program can give.
   private struct Candidate: Hashable {
     let preset: PresetName
     let toleratedFreeze: Duration
+    /// The path of the agent's file, if the candidate stands for that file as it is.
+    var file: String?
 
     private var detection: FailureDetectionConfiguration { preset.configuration.detection }
     /// A pause is tolerated at least as long as a freeze, and as by default.
@@ -55,9 +67,11 @@ struct AdviseCommand: ParsableCommand {
       ].filter { $0.2 != $0.3 }.map { ($0.0, $0.1, Self.seconds($0.2)) }
     }
 
-    var name: String { "preset \(preset), tolerated freeze \(Self.seconds(toleratedFreeze)) s" }
+    var name: String { file ?? "preset \(preset), tolerated freeze \(Self.seconds(toleratedFreeze)) s" }
     var words: [String] {
-      ["--preset", preset.rawValue] + changes.flatMap { ["--set", "detection.\($0.name)=\($0.seconds)s"] }
+      let times = [("toleratedFreeze", toleratedFreeze), ("toleratedPause", toleratedPause)]
+      return file != nil
+        ? [] : ["--preset", preset.rawValue] + times.flatMap { ["--set", "detection.\($0)=\(Self.seconds($1))s"] }
     }
     var yaml: [String] { ["preset: \(preset)"] + changes.map { "\($0.option): \($0.seconds)" } }
     var swift: [String] {
@@ -72,6 +86,10 @@ struct AdviseCommand: ParsableCommand {
     let report: Report
 
     var detection: Double { report.figures(.deadEverywhere).p50 ?? .infinity }
+    func median(_ metric: Metric) -> (value: String, error: String?) {
+      report.figures(metric).median(byRun: report.byRun?[metric.name])
+    }
+    var outage: Double { report.figures(.noCoordinator).p50 ?? .infinity }
     var traffic: Double { report.figures(.bytesPerNodeSecond).mean ?? .infinity }
     var falseDeaths: Int { Int(((report.figures(.falseDeaths).mean ?? 0) * Double(report.runs)).rounded()) }
   }
@@ -93,19 +111,29 @@ struct AdviseCommand: ParsableCommand {
     let all = (fitted + presets).filter { $0.0 != .local || isNear }.map {
       Candidate(preset: $0, toleratedFreeze: min(.seconds(60), max(.milliseconds(100), $1)))
     }
-    return Set(all).sorted { ($0.toleratedFreeze, $1.preset.rawValue) < ($1.toleratedFreeze, $0.preset.rawValue) }
+    let own = config.flatMap { file in
+      (try? file.settings(preset: nil)).map {
+        Candidate(preset: $0.preset, toleratedFreeze: $0.configuration.detection.toleratedFreeze, file: file.path)
+      }
+    }
+    return [own].compactMap(\.self)
+      + Set(all).sorted { ($0.toleratedFreeze, $1.preset.rawValue) < ($1.toleratedFreeze, $0.preset.rawValue) }
   }
 
   func validate() throws {
     try check("--freeze", longestFreeze / .seconds(1), in: 0.1...60, " seconds")
     try check("--traffic", traffic, in: 1...1_000_000)
+    if let quorum { try check("--quorum", quorum, in: 3...max(3, min(nodes, Quorum.seatLimit))) }
+    _ = try config?.settings(preset: nil)
     do { _ = try experiment(candidates[0]) } catch { throw ValidationError(Trial.message(for: error)) }
   }
 
   private func experiment(_ candidate: Candidate) throws -> Experiment {
     let words = ["--nodes", "\(nodes)", "--runs", "\(runCount)", "--seed", "\(seed)"] + candidate.words
-    var trial = try Trial.parse(words + ["--freeze", "\(longestFreeze / .seconds(1))"])
-    trial.options.network = network
+    let voters = quorum.map { ["--set", "coordination.quorum=expectedSize:\($0)"] } ?? []
+    var trial = try Trial.parse(words + voters + ["--freeze", "\(longestFreeze / .seconds(1))"])
+    (trial.options.network, trial.options.config) = (network, config)
+    try trial.validate()
     return Experiment(trial, words: [])
   }
 
@@ -114,23 +142,27 @@ struct AdviseCommand: ParsableCommand {
   func run() throws {
     try file.begin()
     let facts =
-      network.facts + [
+      network.facts + (config == nil ? [] : try experiment(candidates[0]).scenario.options.settingFacts.prefix(1))
+      + (quorum.map { ["\($0) voters"] } ?? []) + [
         "freezes of \(Quantity.text(longestFreeze))", "\(ChartTextFormatter.count(runCount, "run")) each",
       ]
     file.say(
       "Settings for \(ChartTextFormatter.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
-    var rows = [["setting", "detection", "worst", "false deaths", "idle traffic"]]
+    var rows = [["setting", "no coordinator", "±", "detection", "±", "worst", "false deaths", "idle traffic"]]
     var (results, failures) = ([Result](), [StepFailure]())
     for (place, candidate) in candidates.enumerated() {
       do {
         let report = try experiment(candidate).run(label: "setting \(place + 1) of \(candidates.count): ")
         let (result, detection) = (Result(candidate: candidate, report: report), report.figures(.deadEverywhere))
         results.append(result)
-        rows.append([
-          candidate.name, ChartTextFormatter.figure(detection.p50, unit: "s"),
-          ChartTextFormatter.figure(detection.max, unit: "s"),
-          "\(result.falseDeaths)", ChartTextFormatter.figure(result.traffic, unit: "B/s"),
-        ])
+        let medians = [Metric.noCoordinator, .deadEverywhere].map(result.median).flatMap {
+          [$0.value, $0.error ?? "-"]
+        }
+        rows.append(
+          [candidate.name] + medians + [
+            ChartTextFormatter.figure(detection.max, unit: "s"),
+            "\(result.falseDeaths)", ChartTextFormatter.figure(result.traffic, unit: "B/s"),
+          ])
       } catch let failure as StepFailure {
         failures.append(failure)
         rows.append([candidate.name, "no stable cluster"])
@@ -142,22 +174,26 @@ struct AdviseCommand: ParsableCommand {
       throw StepFailure("No setting gives a stable cluster. \(failure)")
     }
     file.say(
-      "\nDetection is the median time from a silent crash until all members know. False deaths are those of all runs.\n"
+      "\nThe times are medians after a silent crash: of the coordinator until most members follow the next one, and of "
+        + "another member until all know. False deaths are those of all runs.\n"
     )
     guard let best = choose(from: results) else {
       throw StepFailure(
         "No setting is safe on this network. Try longer times: shoal-bench detect --preset wan --set detection.toleratedFreeze=30s "
           + "--set detection.toleratedPause=60s, with your options for the network.")
     }
-    let isDefault = best.candidate.yaml == ["preset: lan"]
+    let isDefault = best.candidate.yaml == ["preset: lan"] && best.candidate.file == nil
     if best.traffic > Double(traffic) {
       file.say(
         "No safe setting stays within --traffic \(traffic). The one with the least traffic needs "
           + "\(ChartTextFormatter.figure(best.traffic, unit: "B/s")).")
     }
     file.say(
-      "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). All members know of a crash after "
-        + "\(ChartTextFormatter.figure(best.detection, unit: "s")), and no healthy member was declared dead.")
+      "Recommended: \(best.candidate.name)\(isDefault ? ", which is the default" : ""). When the coordinator crashes, there is "
+        + "none for \(best.median(.noCoordinator).value). All members know of a crash after "
+        + "\(best.median(.deadEverywhere).value), and no healthy member was declared dead.")
+    guard best.candidate.file == nil else { return }
+    if let config { file.say("Replace the preset and both tolerances in \(config.path), and keep the rest.") }
     for (title, lines) in [("agent.yaml", best.candidate.yaml), ("Swift", best.candidate.swift)] {
       file.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
     }
@@ -168,14 +204,14 @@ struct AdviseCommand: ParsableCommand {
       result.candidate.toleratedFreeze >= longestFreeze && result.falseDeaths == 0
         && result.report.figures(.deadEverywhere).max != nil
     }
-    return safe.filter { $0.traffic <= Double(traffic) }.min { $0.detection < $1.detection }
+    return safe.filter { $0.traffic <= Double(traffic) }.min { ($0.outage, $0.detection) < ($1.outage, $1.detection) }
       ?? safe.min { $0.traffic < $1.traffic }
   }
 }
 
 /// The scenario by which `advise` judges a setting.
 private struct Trial: SimulatedScenario {
-  static let metrics: [Metric] = [.deadEverywhere, .falseDeaths, .bytesPerNodeSecond]
+  static let metrics: [Metric] = [.noCoordinator, .deadEverywhere, .falseDeaths, .bytesPerNodeSecond]
   static let minimumNodes = 3
 
   @OptionGroup var options: RunOptions
@@ -199,13 +235,27 @@ private struct Trial: SimulatedScenario {
       cluster.run(for: cluster.drawDuration(below: .seconds(2)))
     }
     cluster.run(for: .seconds(freeze + 5))
-    guard cluster.timeToOneView(lasting: .zero, limit: .seconds(60)) != nil, let victim = cluster.pick(1).first else {
+    guard cluster.timeToOneView(lasting: .zero, limit: .seconds(60)) != nil,
+      let victim = cluster.pick(1, besides: Set(world.coordinators)).first
+    else {
       throw StepFailure("The members did not converge after the freezes.")
     }
     cluster.crash(victim, .mute)
     samples.add(.deadEverywhere, cluster.waitUntilGone(victim, limit: .seconds(300)))
     samples.add(.falseDeaths, cluster.falseDeaths())
+    // The member returns first, since it may be a voter.
+    world.restart(victim, .fresh)
+    samples.add(.noCoordinator, timeWithoutCoordinator(in: cluster))
     return samples
+  }
+
+  /// Crashes the coordinator of a settled cluster, and returns the time until most members follow the next one.
+  private func timeWithoutCoordinator(in cluster: SimulatedCluster) -> Duration? {
+    let world = cluster.world
+    guard world.run(until: { $0.isOneView && $0.hasOneCoordinator }, limit: .seconds(120)) != nil else { return nil }
+    cluster.run(for: .seconds(5) + cluster.drawDuration(below: cluster.plan.configuration.detection.probeInterval))
+    for name in world.coordinators { world.crash(name, .power) }
+    return world.run(until: \.mostFollowACoordinator, limit: .seconds(300))
   }
 }
 #endif

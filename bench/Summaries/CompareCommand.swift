@@ -46,6 +46,9 @@ struct CompareCommand: ParsableCommand {
     var timeout = Timeout.own
   }
 
+  /// The approximate length of a run. Its cluster first settles for 20 s.
+  private static let secondsOfRun = 40.0
+
   private static let scenarios: [Scenario] =
     [
       Scenario(name: "converge", command: "converge", metrics: [.timeToOneView, .cpuSeconds, .totalBytes]),
@@ -111,8 +114,12 @@ struct CompareCommand: ParsableCommand {
         "'\(program)' is not there: 'make rivals' installs and builds memberlist, from Debian's packages.")
     }
     var samples = Samples()
+    let all = metrics.flatMap { [$0.own, $0.rival, $0.ratio] }
+    let runs = 2 * pairs * chosen.count
+    Terminal.note(
+      "These \(runs) runs take about \(Progress.text(Double(runs) * Self.secondsOfRun)). \(Progress.interruptHint)")
     for scenario in chosen {
-      for (shoal, other) in try play(scenario) {
+      try play(scenario) { shoal, other in
         for (source, own, rival, ratio) in metrics where own.name == "\(scenario.name)_\(source.name)" {
           // Each report covers one run, so its mean is the only value of that run, or the average over the run's
           // members.
@@ -124,23 +131,31 @@ struct CompareCommand: ParsableCommand {
           // A run in which Shoal has no result counts against it.
           if values[0] == nil { samples.add(ratio, nil) }
         }
+        let partial = report(of: samples, metrics: all.filter(samples.has))
+        Children.atInterrupt { [file = output.file] in
+          file.say("\(partial.table)\nInterrupted. The column n counts the pairs so far.")
+          if let path = file.json { try? Terminal.write(partial.json, to: path) }
+        }
       }
     }
-    let all = metrics.flatMap { [$0.own, $0.rival, $0.ratio] }
+    Children.atInterrupt {}
+    try output.finish(report(of: samples, metrics: all), metrics: all)
+  }
+
+  private func report(of samples: Samples, metrics: [Metric]) -> Report {
     let command =
       "compare \(rival.rawValue) --nodes \(nodes) --pairs \(pairs)" + scenario.map { " --scenario \($0)" }.joined()
-    let report = Report(
+    return Report(
       "compare", command: command, transport: .loopback, nodes: nodes, runs: pairs,
-      figures: all.map { ($0, samples.figures(of: $0)) })
-    try output.finish(report, metrics: all)
+      figures: metrics.map { ($0, samples.figures(of: $0)) })
   }
 
   /// Runs pairs of measurements until enough of them were undisturbed by other programs, twice as many at most. Shoal
   /// and its rival take turns to begin.
-  private func play(_ scenario: Scenario) throws -> [(Report, Report)] {
+  private func play(_ scenario: Scenario, each take: (Report, Report) -> Void) throws {
     let (command, name, extra) = (scenario.command, scenario.name, options(for: scenario.timeout))
-    var counted: [(Report, Report)] = []
-    for seed in 1...pairs * 2 where counted.count < pairs {
+    var counted = 0
+    for seed in 1...pairs * 2 where counted < pairs {
       let words = command.split(separator: " ").map(String.init)
       // Measures long enough that each node of memberlist makes one full-state sync.
       let duration = name == "steady" ? ["--duration", "\(Self.syncInterval(nodes: nodes))"] : []
@@ -152,7 +167,7 @@ struct CompareCommand: ParsableCommand {
       var reports: [Int: Report] = [:]
       for side in order {
         let (path, arguments) = sides[side]
-        let label = "\(name), pair \(counted.count + 1) of \(pairs): \(side == 0 ? "Shoal" : rival.rawValue)"
+        let label = "\(name), pair \(counted + 1) of \(pairs): \(side == 0 ? "Shoal" : rival.rawValue)"
         let child = try Children.run(path, arguments, label: label)
         do { reports[side] = try Report(child.output, name: path) } catch {
           throw StepFailure(
@@ -161,12 +176,13 @@ struct CompareCommand: ParsableCommand {
       }
       guard let shoal = reports[0], let other = reports[1] else { continue }
       let shares = [shoal, other].compactMap { $0.metrics[Metric.othersCPUShare.name]?.max }
-      if shares.allSatisfy({ $0 <= Machine.busyShare }) { counted.append((shoal, other)) }
+      guard shares.allSatisfy({ $0 <= Machine.busyShare }) else { continue }
+      counted += 1
+      take(shoal, other)
     }
-    if counted.count < pairs {
-      Terminal.note("\(name): only \(counted.count) pairs are valid, because the machine was busy with other programs.")
+    if counted < pairs {
+      Terminal.note("\(name): only \(counted) pairs are valid, because the machine was busy with other programs.")
     }
-    return counted
   }
 
   /// Seconds between two full-state syncs of memberlist: 30 for up to 32 nodes, and 30 more with each doubling.

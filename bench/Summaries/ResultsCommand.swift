@@ -129,6 +129,8 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "join-5000", "5,000 simulated members join within ten minutes", "converge --nodes 5000 --over 600 --runs 1"),
       SeriesEntry("lifeguard", "False deaths in Lifeguard's experiment", "lifeguard"),
+      SeriesEntry("diagnose-one", "How often shoal incident is right", "diagnose --faults 1 --seed 100001"),
+      SeriesEntry("diagnose-two", "How often shoal incident is right", "diagnose --faults 2 --seed 100001"),
       SeriesEntry("ablation", "What each feature is worth", "ablation"),
       SeriesEntry("identities", "What identities cost", "identities"),
       SeriesEntry("crdt", "A replicated value", "crdt"),

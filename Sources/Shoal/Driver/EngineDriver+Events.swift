@@ -9,7 +9,6 @@ extension EngineDriver {
     var changed: [NodeID] = []
     if engine.suspectsRevision != suspectsRevision {
       suspectsRevision = engine.suspectsRevision
-      observations.noteSuspects(of: engine)
       changed = unresponsiveMembers.noteSuspects(engine.suspects)
     }
     publish(events)

@@ -60,6 +60,7 @@ extension EngineDriver: NodeLoopDelegate {
     for state in outbox.states { files?.write(state) }
     for result in outbox.results { publisher.results.publish(result) }
     for result in outbox.pingResults { pings.finish(result) }
+    observations.note(outbox.linkFindings, of: engine)
   }
 
   func resolve(_ id: DNSLookupID, host: String, port: UInt16) {

@@ -93,6 +93,9 @@ extension Mesh {
     if cutRegions.isEmpty {
       facts.links.brokenEnds = living.filter { $0.hasBrokenLink && $0.id != myself.id }.map(\.name)
     }
+    facts.links.onlyOverTCP = driver.read { $0.reachedOnlyOverTCP }.compactMap(member).filter(\.status.isLiving)
+      .map(\.name).sorted()
+    facts.crashLoops = crashLoops(among: departed)
     facts.impairments = .init(of: living, at: myself, lastFailure: publisher.read { $0.check.lastFailure })
     facts.links.foreign = foreignContacts.compactMap(\.endpoint).filter { endpoint in
       !living.contains { $0.endpoint == endpoint }
@@ -129,6 +132,19 @@ extension Mesh {
     return facts
   }
 
+  /// The members of which several processes have lately ended without a graceful leave, each with their number.
+  private func crashLoops(among departed: [Member]) -> [(name: String, crashes: Int)] {
+    let now = driver.runtime.now.wallMilliseconds
+    let crashed = departed.filter { $0.status == .dead || $0.leaveReason == .superseded }
+    let recent = driver.read { engine in
+      crashed.filter {
+        (engine.explanation($0.id)?.statusSince ?? 0) + ClusterHealthInputs.crashLoop.milliseconds > now
+      }
+    }
+    return Dictionary(grouping: recent, by: \.name).map { (name: $0, crashes: $1.count) }
+      .filter { $0.crashes >= ClusterHealthInputs.crashLoop.crashes }.sorted { $0.name < $1.name }
+  }
+
   private var applicationFacts: ApplicationHealthInputs {
     let (backpressure, error) = driver.publisher.read { ($0.backpressure, $0.jobFailures.last?.error) }
     var facts = ApplicationHealthInputs(backpressure: backpressure, lowEpoch: driver.read { $0.lowEpoch })
@@ -155,9 +171,6 @@ extension NodePhase {
 }
 
 extension Member {
-  /// The member's zone, after its region if it has one, since regions may have zones of the same names.
-  fileprivate var zoneTitle: String? { zone.map { zone in region.map { "\($0)/\(zone)" } ?? zone } }
-
   /// Whether this member, though living, does not answer the process from which this record comes.
   package var isSilent: Bool { status == .suspect || !isResponsive }
 }

@@ -4,18 +4,37 @@ package import ShoalCore
 /// Collects what members have seen. No two clocks are compared: each member says how long ago something happened, and
 /// the asker takes that from the middle of the question's round trip.
 extension Mesh {
-  /// Longest time that members are asked about, in seconds: one week.
-  package static let longestObservation = 604_800
   /// Maximum number of members that are asked.
   private static let observerLimit = 200
   /// Number of members that are asked at once.
   private static let observerWidth = 32
 
+  /// Asks the members what they have seen lately, and returns it as JSON for `shoal incident --file`. That command names
+  /// the outage and its likely causes, on any machine. Members that do not answer within a few seconds are listed as
+  /// missing.
+  ///
+  /// ```swift
+  /// try await mesh.incidentRecord(ofLast: .seconds(3_600)).write(toFile: "incident.json", atomically: true, encoding: .utf8)
+  /// ```
+  /// - Parameter span: how far to look back. Values below one second or above one week count as those limits.
+  public func incidentRecord(ofLast span: Duration = .seconds(3_600)) async -> String {
+    let record = await collectRecord(seconds: min(max(1, span / .seconds(1)), Double(IncidentRecord.longestSpan)))
+    return String(decoding: PeerQuestion.encoded(record) ?? [], as: UTF8.self)
+  }
+
+  package func collectRecord(seconds: Double) async -> IncidentRecord {
+    let (end, settings) = (driver.runtime.now.wallMilliseconds, configuration.settings)
+    let answers = await collectObservations(within: seconds)
+    return driver.read {
+      IncidentRecord(seconds: seconds, until: end, answers: answers, at: $0, configuration: settings)
+    }
+  }
+
   /// Asks members what they have seen in the last `seconds`. In a large cluster, the members that this one has
   /// suspected come first, because only they know of their stalls.
   ///
   /// - Returns: each asked member, with nil if it has not answered.
-  package func collectObservations(within seconds: Double) async -> [(member: Member, history: ObservationHistory?)] {
+  private func collectObservations(within seconds: Double) async -> [(member: Member, history: ObservationHistory?)] {
     var generator = driver.runtime.generator
     let subjects = Set(await observations(within: seconds)?.observations.compactMap(\.id) ?? [])
     let start = driver.runtime.monotonic
@@ -42,13 +61,8 @@ extension Mesh {
   func observations(within seconds: Double) async -> ObservationHistory? {
     try? await driver.eventLoop.submit { [driver] in
       driver.observations.history(
-        within: min(max(0, seconds), 2 * Double(Self.longestObservation)), at: driver.runtime.monotonic,
+        within: min(max(0, seconds), 2 * Double(IncidentRecord.longestSpan)), at: driver.runtime.monotonic,
         of: driver.engine)
     }.get()
   }
-}
-
-extension Member {
-  /// Whether the member runs Shoal 0.5 or later, which keeps its observations.
-  package var recordsObservations: Bool { measuresOnRequest && release?.hasPrefix("0.4.") == false }
 }

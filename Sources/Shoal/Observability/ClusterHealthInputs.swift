@@ -6,6 +6,8 @@ package struct ClusterHealthInputs: Sendable {
   package struct Links: Sendable {
     /// The members that this one reaches only through others.
     package var broken: [String] = []
+    /// The members that only TCP reaches, because UDP is blocked.
+    package var onlyOverTCP: [String] = []
     /// All members that report a broken link.
     package var brokenEnds: [String] = []
     /// The addresses of processes of other clusters that this member has met lately.
@@ -49,6 +51,9 @@ package struct ClusterHealthInputs: Sendable {
     package init(size: Int, missing: [String]) { (self.size, self.missing) = (size, missing) }
   }
 
+  /// A member is in a crash loop when this many of its processes have crashed within this time: five minutes.
+  static let crashLoop: (crashes: Int, milliseconds: UInt64) = (3, 300_000)
+
   /// The name of the member that judges the cluster's health.
   package var name: String
   /// Why this process is not a member yet; nil when it is one.
@@ -61,6 +66,7 @@ package struct ClusterHealthInputs: Sendable {
   package var silent: [String] = []
   /// Members that died and have not returned.
   package var dead: [String] = []
+  var crashLoops: [(name: String, crashes: Int)] = []
   /// The number of declared workers that died. They are not among `dead`.
   package var deadWorkers = 0
   /// Members whose policy, quorum or lease differs from the cluster's.
@@ -325,7 +331,14 @@ package struct ClusterHealthInputs: Sendable {
     let workers = deadWorkers == 0 ? "" : " \(deadWorkers) \(deadWorkers == 1 ? "worker has" : "workers have") died."
     let margin = toleratedFailures.map { " The cluster tolerates \(Self.failures($0))." } ?? ""
     return (living == 1 ? "1 member is alive" : "\(deadWorkers == 0 ? "All " : "")\(living) members are alive")
-      + "\(seats)\(layers.praise).\(workers)\(impairments.remark)\(margin)"
+      + "\(seats)\(layers.praise).\(workers)\(impairments.remark)\(warningSigns)\(margin)"
+  }
+
+  /// Sentences about trouble that the cluster copes with, so that it stays healthy.
+  private var warningSigns: String {
+    let loops = crashLoops.prefix(5).map { " \($0.name) has crashed \($0.crashes) times in the last 5 minutes." }
+    let blocked = " Only TCP reaches \(Self.list(links.onlyOverTCP)); check the firewall for UDP."
+    return loops.joined() + (links.onlyOverTCP.isEmpty ? "" : blocked)
   }
 
   /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with

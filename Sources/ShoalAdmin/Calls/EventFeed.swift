@@ -216,6 +216,7 @@ package final class EventFeed: Sendable {
     )
     .records.first
     report.why = record?.evidence.map { "\($0.sentence) \($0.pathSentence)" }
+    report.paths = explanations.first?.evidence?.paths.rawValue
     return report
   }
 }

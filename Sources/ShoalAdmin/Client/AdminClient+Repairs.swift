@@ -1,6 +1,7 @@
 #if Tools
 package import Foundation
 package import Shoal
+package import ShoalCore
 
 /// The requests by which operators back up, repair and debug a cluster. Agents of old releases do not know them.
 extension AdminClient {
@@ -46,8 +47,8 @@ extension AdminClient {
     return try await report(topics == nil ? "GET" : "POST", "/v1/log" + (query.isEmpty ? "" : "?\(query)"))
   }
 
-  package func incident(since seconds: Double) async throws(AdminError) -> IncidentReport {
-    do { return try await ask("GET", "/v1/incident?since=\(seconds)", for: IncidentReport.self) } catch {
+  package func incident(since seconds: Double) async throws(AdminError) -> IncidentRecord {
+    do { return try await ask("GET", "/v1/incident?since=\(seconds)", for: IncidentRecord.self) } catch {
       throw explained(error, release: "0.5")
     }
   }

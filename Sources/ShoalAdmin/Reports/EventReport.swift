@@ -15,6 +15,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   /// The evidence for a suspicion or a death, why an attempt to join has failed, how many partitions move and why, or
   /// the new level of health with its summary.
   package var why: String?
+  /// The raw value of `Evidence.Paths`, for a suspicion or a death.
+  package var paths: UInt8?
   package var coordinator: TermReport?
   package var rebalancing: RebalancingReport?
 

@@ -64,7 +64,7 @@ enum AdminRoutes {
     }
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
     EventRoutes(feed: calls.feed).add(to: router)
-    MemberDetailRoutes(mesh: mesh).add(to: router)
+    MemberDetailRoutes(mesh: mesh, feed: calls.feed).add(to: router)
     OperatorActionRoutes(mesh: mesh, reload: reload).add(to: router)
     KeyringRoutes(mesh: mesh).add(to: router)
     IdentityRoutes(mesh: mesh).add(to: router)

@@ -3,6 +3,7 @@ import Foundation
 import Hummingbird
 package import Shoal
 import ShoalCore
+import ShoalIncidents
 
 /// Serves facts that are not in members' records, such as memory and round trips: the agent asks members for them.
 struct MemberDetailRoutes: Sendable {
@@ -10,6 +11,7 @@ struct MemberDetailRoutes: Sendable {
   private static let limit = 100
 
   let mesh: Mesh
+  let feed: EventFeed
 
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/details") { request, _ in
@@ -18,9 +20,13 @@ struct MemberDetailRoutes: Sendable {
       return try AdminRoutes.answer(ClusterMemberStatsReport(members: await details()))
     }
     router.get("v1/incident") { request, _ in
-      let since = try QueryParameters(of: request, texts: ["since"]).seconds("since", in: 1...Mesh.longestObservation)
+      let query = try QueryParameters(of: request, texts: ["since", "until"])
+      let since = (try query.seconds("since", in: 1...IncidentRecord.longestSpan) ?? .seconds(3_600)) / .seconds(1)
+      let until = (try query.seconds("until", in: 0...IncidentRecord.longestSpan) ?? .zero) / .seconds(1)
       try mesh.requireJoined()
-      return try AdminRoutes.answer(await IncidentReport(mesh, seconds: (since ?? .seconds(3_600)) / .seconds(1)))
+      var record = await mesh.collectRecord(seconds: since)
+      record.inherit(feed.history(after: 0).events)
+      return try AdminRoutes.answer(IncidentReport(record, until: since - until))
     }
     router.get("v1/rtt") { request, _ in
       try QueryParameters(of: request)

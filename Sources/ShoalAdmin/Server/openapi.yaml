@@ -136,9 +136,10 @@ paths:
     get:
       operationId: getIncident
       tags: [Members]
-      summary: "Collects what members have seen, and names the likely causes."
+      summary: "Collects what members have seen, and names the outage and its likely causes."
       parameters:
         - {name: since, in: query, schema: {type: number, minimum: 1, maximum: 604800, default: 3600}, description: How far to look back.}
+        - {name: until, in: query, schema: {type: number, minimum: 0, maximum: 604800, default: 0}, description: How many seconds ago the examined time ends.}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Incident"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -1173,7 +1174,13 @@ components:
       properties:
         start: {type: integer, format: int64, description: Milliseconds since 1970.}
         seconds: {type: number}
+        until: {type: number, description: The end of the time that the outage and the causes cover.}
+        reporter: {type: string, description: The member that has asked the others.}
+        outage: {$ref: "#/components/schemas/Outage"}
+        unreached: {type: array, items: {type: string}, description: "The members that may run, but could not be asked."}
         causes: {type: array, items: {$ref: "#/components/schemas/Cause"}}
+        processes: {type: array, items: {$ref: "#/components/schemas/IncidentProcess"}, description: Oldest first.}
+        inherited: {type: array, items: {$ref: "#/components/schemas/Observation"}, description: "The agent's history of events, for the time before all other records."}
         deaths: {type: array, items: {type: string}}
         failovers: {type: array, items: {type: string}, description: The coordinators that took over.}
         names: {type: array, items: {type: string}}
@@ -1182,6 +1189,40 @@ components:
         notReplayed: {type: array, items: {type: string}, description: The parts of the cluster that a replay lacks.}
         histories: {type: array, items: {$ref: "#/components/schemas/Observations"}}
         missing: {type: array, items: {$ref: "#/components/schemas/Absentee"}, description: The members whose observations are missing.}
+    Outage:
+      type: object
+      description: Absent if the agent reaches no majority.
+      required: [withoutCoordinator, withTwoCoordinators, wrongViews, terms, deaths, failovers]
+      properties:
+        withoutCoordinator: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}}
+        withTwoCoordinators: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}}
+        wrongViews: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: When most member lists were wrong.}
+        terms: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: When a coordinator acted.}
+        deaths: {type: array, items: {$ref: "#/components/schemas/OutageEvent"}}
+        failovers: {type: array, items: {$ref: "#/components/schemas/OutageEvent"}}
+    OutageSpan:
+      type: object
+      required: [start, end]
+      properties:
+        start: {type: number}
+        end: {type: number}
+        name: {type: string, description: The coordinator of a term.}
+    OutageEvent:
+      type: object
+      required: [time, name]
+      properties:
+        time: {type: number}
+        name: {type: string}
+    IncidentProcess:
+      type: object
+      required: [name, id, status, since]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        status: {type: string}
+        since: {type: number, description: Since when it has its status.}
+        zone: {type: string}
+        role: {type: string, description: worker or notEligible.}
     Cause:
       type: object
       required: [kind, members, start, evidence, fault]
@@ -1191,7 +1232,9 @@ components:
         start: {type: number}
         end: {type: number}
         evidence: {type: string}
-        fault: {type: string, description: The nearest fault of shoal-bench run.}
+        fault: {type: string, description: "The nearest fault of shoal-bench run, or empty."}
+        details: {type: array, items: {type: string}, description: "Of inbound, outbound, rejecting, separately, link, udp, tcp and slow."}
+        zone: {type: string, description: The zone that has exactly these members.}
     Observations:
       type: object
       description: What one member has seen.
@@ -1204,20 +1247,30 @@ components:
         coordinator: {type: string, description: The coordinator before the first observation.}
         roundTrip: {type: number}
         uncertainty: {type: number, description: The largest error of its times.}
+        hasProbes: {type: boolean, description: True if it records the results of its own probes.}
         observations: {type: array, items: {$ref: "#/components/schemas/Observation"}}
     Observation:
       type: object
       required: [time, kind, roundTrip]
       properties:
         time: {type: number}
-        kind: {type: string, description: "suspected, cleared, died, left, replaced, coordinator, isolated, stalled, lostPings or other."}
+        kind: {type: string, description: "suspected, cleared, died, left, replaced, coordinator, isolated, stalled, lostPings, restarted, late, missed, bypassed, heard, silence, withoutUDP, withoutTCP or other."}
         name: {type: string, description: The member that it is about.}
         id: {type: string}
         paths: {type: integer}
         witnesses: {type: integer}
-        seconds: {type: number, description: The length of a stall.}
-        count: {type: integer, description: The number of lost pings.}
+        seconds: {type: number, description: The length.}
+        count: {type: integer, description: "The number of lost pings, late timers or probes."}
+        endedAfter: {type: number, description: The seconds until failed probes or detours were over.}
+        isAnswered: {type: boolean, description: True if an answer has ended the failed probes.}
+        losses: {type: array, items: {$ref: "#/components/schemas/LostPing"}}
         roundTrip: {type: number}
+    LostPing:
+      type: object
+      required: [name, after]
+      properties:
+        name: {type: string, description: The target.}
+        after: {type: number, description: Seconds since the time of the observation.}
     Absentee:
       type: object
       required: [name, reason]
@@ -1335,6 +1388,7 @@ components:
         member: {$ref: "#/components/schemas/Member"}
         formerAddress: {type: string, description: In the first event after a member has moved.}
         why: {type: string, description: "The evidence or the reason, for people."}
+        paths: {type: integer, description: "For a suspicion or a death, the bits of Evidence.Paths."}
         coordinator: {$ref: "#/components/schemas/Term"}
         rebalancing: {$ref: "#/components/schemas/Rebalancing"}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}, description: "In the kind members, as the next two fields."}

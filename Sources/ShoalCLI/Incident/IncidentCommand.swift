@@ -4,28 +4,46 @@ import Foundation
 import Shoal
 import ShoalAdmin
 import ShoalCharts
+import ShoalCore
+import ShoalIncidents
 import ShoalOptions
 
 struct IncidentCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "incident",
-    abstract: "Ask the members what they saw lately, and name the likely causes.",
+    abstract: "Ask the members what they saw lately, and name the outage and its likely causes.",
     discussion: """
-      Members remember suspicions, deaths, their own stalls, lost pings and changes of the coordinator. Their clocks \
+      Members remember failed probes, deaths, their own stalls, lost pings and changes of the coordinator. Their clocks \
       need not agree. To find out whether another setting would have helped, replay the incident:
 
-        shoal incident --since 1h --html incident.html --scenario incident.txt
+        shoal incident --since 02:10 --until 02:30 --html incident.html --scenario incident.txt
         shoal-bench run incident.txt --set detection.toleratedFreeze=2s,5s
       """)
+
+  /// Largest file that is read, in bytes.
+  private static let fileLimit = 1 << 28
 
   @OptionGroup var agent: AdminOptions
 
   @Option(
-    parsing: .unconditional, help: ArgumentHelp("How far to look back, as in 10m: 1s to 7d.", valueName: "time"),
-    transform: UnitParser.seconds)
-  var since = 3_600.0
+    parsing: .unconditional,
+    help: ArgumentHelp(
+      "How far to look back, as in 10m, up to 7d; or a time in UTC, as in 02:10. Default: 1h, or all of --file.",
+      valueName: "time"), transform: IncidentTime.init)
+  var since: IncidentTime?
 
-  @Option(help: ArgumentHelp("Write an HTML page with the causes, and what each member believed.", valueName: "path"))
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("The end of that time, in the same forms. Default: now.", valueName: "time"),
+    transform: IncidentTime.init)
+  var until: IncidentTime?
+
+  @Option(
+    help: ArgumentHelp("Ask no agent, but read a file from --json, or from incidentRecord in Swift.", valueName: "path")
+  )
+  var file: String?
+
+  @Option(help: ArgumentHelp("Write an HTML page with a timeline, and what each member believed.", valueName: "path"))
   var html: String?
 
   @Option(help: ArgumentHelp("Write the incident as a scenario for \"shoal-bench run\".", valueName: "path"))
@@ -35,27 +53,57 @@ struct IncidentCommand: AsyncParsableCommand {
   var json = false
 
   func validate() throws {
-    guard (1...Double(Mesh.longestObservation)).contains(since) else {
-      throw ValidationError("--since is \(since) seconds; give 1s to 7d.")
-    }
-    guard html != "-", scenario != "-", html == nil || html != scenario else {
+    if file == nil { _ = try window(before: Date().timeIntervalSince1970, whole: 3_600) }
+    let paths = [html, scenario, file].compactMap(\.self)
+    guard html != "-", scenario != "-", Set(paths).count == paths.count else {
       throw ValidationError("--html and --scenario each need a file of their own.")
     }
   }
 
+  /// The beginning and the end of the examined time, in seconds before `now`.
+  private func window(before now: Double, whole: Double) throws -> (since: Double, until: Double) {
+    let (since, until) = (since?.seconds(before: now) ?? whole, until?.seconds(before: now) ?? 0)
+    guard (1...Double(IncidentRecord.longestSpan)).contains(since) else {
+      throw ValidationError(
+        "--since is \(since.isFinite ? ChartTextFormatter.tenths(since) : "\(since) s") ago; give 1s to 7d.")
+    }
+    guard until < since else {
+      throw ValidationError(
+        "--until must lie after --since, which is \(ChartTextFormatter.tenths(since)) ago. Times of day are in UTC.")
+    }
+    return (since, max(0, until))
+  }
+
   func run() async throws {
-    let report = try await agent.ask("about an incident", timeout: .seconds(30)) { try await $0.incident(since: since) }
+    let report = try await report()
     let renderer = IncidentRenderer(report)
     try StandardOutput.say(report, asJSON: json, or: renderer.text)
-    if let html {
-      try write(
-        try renderer.page(command: "shoal incident --since \(ChartTextFormatter.plain(since))s").html(), to: html)
-    }
+    if let html { try write(try renderer.page(file: file).html(), to: html) }
     guard let scenario else { return }
-    guard !report.causes.isEmpty else {
-      throw CommandFailure("There is no fault to replay, so \(scenario) was not written.")
-    }
+    guard report.hasFaults else { throw CommandFailure("There is no fault to replay, so \(scenario) was not written.") }
     try write(renderer.scenario, to: scenario)
+  }
+
+  private func report() async throws -> IncidentReport {
+    guard let file else {
+      let (since, until) = try window(before: Date().timeIntervalSince1970, whole: 3_600)
+      let record = try await agent.ask("about an incident", timeout: .seconds(30)) {
+        try await $0.incident(since: since)
+      }
+      return IncidentReport(record, until: since - until)
+    }
+    let text: String
+    do { text = try TextFile.read(file, limit: Self.fileLimit) } catch {
+      throw CommandFailure("\(file) cannot be read: \(FileFailure.reason(for: error)).")
+    }
+    guard let whole = try? ReportCoding.decode(IncidentRecord.self, from: Data(text.utf8)).dropping(first: 0) else {
+      throw CommandFailure(
+        "\(file) is no record of an incident, as \"shoal incident --json\" and incidentRecord write them.")
+    }
+    let all = min(max(1, whole.seconds), Double(IncidentRecord.longestSpan))
+    let (since, until) = try window(before: Double(whole.start) / 1_000 + whole.seconds, whole: all)
+    let record = whole.dropping(first: whole.seconds - since)
+    return IncidentReport(record, until: record.seconds - until)
   }
 
   private func write(_ text: String, to path: String) throws {

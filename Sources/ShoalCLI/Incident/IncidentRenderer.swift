@@ -3,45 +3,79 @@ import Shoal
 import ShoalAdmin
 import ShoalCharts
 import ShoalCore
+import ShoalIncidents
 
 /// Shows an incident as text, as a page, or as a scenario for `shoal-bench run`.
 struct IncidentRenderer {
   /// Maximum number of members in the terminal's table.
   private static let membersShown = 10
-  /// Seconds that a picture or a replay shows before the first cause.
-  private static let lead = 5.0
+  /// Maximum number of times that a sentence lists.
+  private static let timesShown = 3
+  /// Equal causes are shown as one if at most this many seconds lie between them.
+  private static let repeatGap = 60.0
 
   private let report: IncidentReport
-  /// The time of the report at which pictures and replays begin.
-  private let origin: Double
+  private var origin: Double { report.origin }
 
-  init(_ report: IncidentReport) {
-    self.report = report
-    origin = report.causes.first.map { $0.start - Self.lead } ?? 0
+  init(_ report: IncidentReport) { self.report = report }
+
+  private var clockOffset: Double { Double(report.start) / 1_000 }
+  private func clock(_ time: Double) -> String { ChartTextFormatter.timeOfDay(clockOffset + time) }
+
+  /// A time with its date, as `--since` takes it.
+  private func date(_ time: Double) -> String {
+    MemberRecordReport.clock(UInt64(max(0, clockOffset + time) * 1_000)).replacing(/\.\d+/, with: "")
   }
 
-  private func clock(_ time: Double) -> String {
-    MemberRecordReport.clock(UInt64(max(0, Double(report.start) + time * 1_000)))
+  /// A time of day, with its date if the report covers several days.
+  private func moment(_ time: Double) -> String {
+    date(0).prefix(10) == date(report.until).prefix(10) ? clock(time) : String(date(time).dropLast(4))
   }
 
-  private static func span(_ seconds: Double) -> String { ChartTextFormatter.plain((seconds * 10).rounded() / 10) }
   private static func list(_ names: [String]) -> String { TerminalText.line(ChartTextFormatter.names(names)) }
+
+  private static func first(_ texts: [String]) -> String {
+    texts.prefix(timesShown).joined(separator: ", ")
+      + (texts.count > timesShown ? " and \(texts.count - timesShown) more" : "")
+  }
 
   // MARK: Text
 
   private var setting: String {
-    let error = ChartTextFormatter.figure(report.histories.map(\.uncertainty).max() ?? 0, unit: "s")
-    return
-      "\(report.histories.count) of \(ChartTextFormatter.count(report.names.count, "member")) reported what they saw "
-      + "since \(clock(0)); their clocks are aligned to \(error)"
+    "\(report.histories.count) of \(ChartTextFormatter.count(report.names.count, "member")) reported what they saw "
+      + "from \(date(0)) to \(moment(report.until))"
   }
 
-  private var outcome: String {
-    (report.deaths.isEmpty
-      ? "No member was declared dead by a majority. " : "A majority declared \(Self.list(report.deaths)) dead. ")
-      + (report.failovers.isEmpty
-        ? "There was no failover."
-        : "\(ChartTextFormatter.count(report.failovers.count, "failover")), to \(Self.list(report.failovers)).")
+  /// What the cluster's users have noticed, or why that is not known.
+  private var outage: [String] {
+    guard let outage = report.outage else {
+      let (answered, unreached) = (report.histories.count, report.unreached)
+      return [
+        "This member reaches no majority: \(answered) of \(answered + unreached.count) members answered, but not "
+          + "\(Self.list(unreached)). Their deaths, failovers and outage are not known here; ask one of them."
+      ]
+    }
+    func sentence(_ subject: String, _ spans: [OutageReport.Span]) -> [String] {
+      guard !spans.isEmpty else { return [] }
+      let longest = spans.sorted { $0.end - $0.start > $1.end - $1.start }.map { span in
+        let length = spans.count > 1 ? "\(ChartTextFormatter.tenths(span.end - span.start)) " : ""
+        return "\(length)from \(moment(span.start))\(span.end >= report.seconds ? " until now" : "")"
+      }
+      return ["\(subject) for \(ChartTextFormatter.tenths(spans.seconds)): \(Self.first(longest))."]
+    }
+    func events(_ events: [OutageReport.Event]) -> String {
+      Self.first(events.map { "\(TerminalText.line($0.name)) at \(moment($0.time))" })
+    }
+    let vacancy = sentence("There was no acting coordinator", outage.withoutCoordinator)
+    return (vacancy.isEmpty && !outage.terms.isEmpty ? ["A coordinator acted all the time."] : vacancy)
+      + sentence("There were two coordinators", outage.withTwoCoordinators)
+      + sentence("Most member lists were wrong", outage.wrongViews) + [
+        outage.deaths.isEmpty
+          ? "No member was declared dead by a majority." : "A majority declared these dead: \(events(outage.deaths)).",
+        outage.failovers.isEmpty
+          ? "There was no failover."
+          : "\(ChartTextFormatter.count(outage.failovers.count, "failover")), to \(events(outage.failovers)).",
+      ]
   }
 
   /// Says whose observations are missing.
@@ -51,19 +85,41 @@ struct IncidentRenderer {
       (.olderRelease, "No record, as in releases before 0.5"),
     ]
     let short = report.histories.filter { max($0.completeFrom, $0.started) > 0 }
-    let forgotten = short.map { max($0.completeFrom, $0.started) }.max().map {
-      "Records before \(clock($0)) are incomplete, because these members started later or saw too much: "
+    let incomplete = short.map { max($0.completeFrom, $0.started) }.max().map {
+      "Records before \(moment($0)) are incomplete, because these members started later or saw too much: "
         + "\(Self.list(short.map(\.name)))."
     }
+    let first = report.record.firstRecorded
+    let early =
+      report.inherited == nil
+      ? "What happened before \(moment(first)) is not known."
+      : "What happened before \(moment(first)) is known only from the agents' history of events."
     return reasons.compactMap { reason, words in
       let names = report.missing.filter { $0.reason == reason }.map { TerminalText.line($0.name) }
       return names.isEmpty ? nil : "\(words): \(names.joined(separator: ", "))."
-    } + [forgotten].compactMap(\.self)
+    } + [incomplete, first > 0 ? early : nil].compactMap(\.self)
   }
 
-  private func headline(of cause: IncidentCause) -> String {
-    "\(cause.kind.rawValue): \(cause.members.isEmpty ? "all members" : Self.list(cause.members))"
-      + (cause.end.map { ", about \(Self.span($0 - cause.start)) s" } ?? "")
+  /// The causes, with the repeats of each one behind its first.
+  private var foldedCauses: [[IncidentCause]] {
+    report.causes.reduce(into: []) { series, cause in
+      let place = series.lastIndex { repeats in
+        guard let last = repeats.last else { return false }
+        return (last.title, last.members) == (cause.title, cause.members)
+          && cause.start - (last.end ?? last.start) <= Self.repeatGap
+      }
+      if let place { series[place].append(cause) } else { series.append([cause]) }
+    }
+  }
+
+  private func headline(of repeats: [IncidentCause]) -> String {
+    let (cause, last) = (repeats[0], repeats[repeats.count - 1])
+    let members = cause.members.isEmpty ? "all members" : Self.list(cause.members)
+    let seconds = repeats.reduce(0) { $0 + ($1.end ?? $1.start) - $1.start }
+    return "\(cause.title): \(cause.zone.map { "zone \(TerminalText.line($0)) (\(members))" } ?? members)"
+      + (repeats.count > 1 ? ", \(repeats.count) times until \(moment(last.end ?? last.start))" : "")
+      + (seconds > 0 ? ", about \(ChartTextFormatter.tenths(seconds))\(repeats.count > 1 ? " in all" : "")" : "")
+      + (last.end == nil && last.isAbsence ? ", until now" : "")
   }
 
   /// What each member saw, beginning with the members that stalled longest and suspected most.
@@ -78,7 +134,7 @@ struct IncidentRenderer {
       let trips = [history.roundTrip, (history.observations.map(\.roundTrip) + [history.roundTrip]).max() ?? 0]
       let cells =
         [TerminalText.line(history.name)] + counts.map { "\($0)" } + [
-          stall.map { "\(Self.span($0)) s" } ?? "-"
+          stall.map(ChartTextFormatter.tenths) ?? "-"
         ]
         + trips.map { $0 > 0 ? ChartTextFormatter.figure($0, unit: "s") : "-" }
       return (weight: (stall ?? 0, counts[0]), cells: cells)
@@ -88,54 +144,69 @@ struct IncidentRenderer {
   }
 
   var text: String {
-    let causes = report.causes.map { "  \(clock($0.start))  \(headline(of: $0))\n    evidence: \($0.evidence)" }
+    let causes = foldedCauses.map { "  \(moment($0[0].start))  \(headline(of: $0))\n    evidence: \($0[0].evidence)" }
     let rest = report.histories.count - Self.membersShown
-    let table = ChartTextFormatter.table(
-      Array(memberRows.prefix(Self.membersShown + 1)), width: TerminalText.width)
+    let table = ChartTextFormatter.table(Array(memberRows.prefix(Self.membersShown + 1)), width: TerminalText.width)
     return [
-      "\(setting).", causes.isEmpty ? "No fault was recorded." : (["Likely causes:"] + causes).joined(separator: "\n"),
+      outage.joined(separator: "\n"),
+      causes.isEmpty ? "No fault was recorded." : (["Likely causes:"] + causes).joined(separator: "\n"),
       table + (rest > 0 ? "\n  and \(rest) more; --html and --json have all" : ""),
-      (gaps + [outcome]).joined(separator: "\n"),
+      (["\(setting)."] + gaps).joined(separator: "\n"),
     ].joined(separator: "\n\n")
   }
 
   // MARK: Page
 
-  func page(command: String) -> HTMLReportPage {
-    let last =
-      (report.causes.map { $0.end ?? $0.start } + report.timeline.map(\.observation.time)).max() ?? report.seconds
-    let length = max(1, min(report.seconds, last + Self.lead) - origin)
-    let matrix = beliefs.matrix(length: length)
+  /// - Parameter file: the file from which the record was read.
+  func page(file: String?) -> HTMLReportPage {
+    let outage = report.outage ?? OutageReport()
+    let spans = outage.withoutCoordinator + outage.wrongViews + outage.withTwoCoordinators
+    let ends = report.causes.map { $0.end ?? ($0.isMoment ? $0.start : report.until) } + spans.map(\.end)
+    let start = max(0, min(origin, (spans.map(\.start).min() ?? .infinity) - IncidentReport.lead))
+    let end = max(start + 1, min(report.until, (ends.max() ?? report.until) + IncidentReport.lead))
+    let source = file.map { " --file \(TerminalText.line($0).debugDescription)" } ?? ""
     var page = HTMLReportPage(
-      title: "What the members saw", setting: setting, findings: [outcome] + gaps,
-      chart: Chart(
-        "Members with a correct member list", over: "time since \(clock(origin))",
-        lines: [ChartLine("members that reported", points: matrix.correctShare)]), command: command)
-    let rows = report.causes.map { cause in
-      let isMoment = [.crash, .leave, .restart].contains(cause.kind)
-      let end = cause.end ?? (isMoment ? cause.start : origin + length)
-      return Waterfall.Row(
-        headline(of: cause), spans: [cause.start - origin...max(cause.start, end) - origin],
-        note: "at \(clock(cause.start)); \(cause.evidence)")
-    }
-    page.waterfalls = [Waterfall("Likely causes", length: length, rows: rows)]
-    page.pictures.matrix = matrix
+      title: "What the members saw", setting: setting, findings: self.outage + gaps, chart: nil,
+      command: "shoal incident\(source) --since \"\(date(0))\" --until \"\(date(report.until + 1))\"")
+    page.timeline = outage.timeline(
+      "Timeline, in UTC", faults: faults, span: start...end, clockOffset: clockOffset, plain: TerminalText.line)
+    page.figures = HTMLReportPage.Table(
+      "Likely causes",
+      rows: [["from", "cause and evidence"]]
+        + foldedCauses.map { [moment($0[0].start), "\(headline(of: $0)): \($0[0].evidence)"] })
+    page.pictures.matrix = beliefs(from: start, to: end).matrix(length: end - start)
+    page.pictures.matrix?.clockOffset = clockOffset + start
     page.details = [HTMLReportPage.Table("What each member saw", rows: memberRows)]
     return page
   }
 
+  /// The causes for the timeline. A process that has ended is shown until its member starts again.
+  private var faults: [OutageReport.Fault] {
+    report.causes.filter { $0.kind != .restart }.flatMap { cause -> [OutageReport.Fault] in
+      guard cause.endsProcess else {
+        return [.init(cause.title, members: cause.members, start: cause.start, end: cause.end)]
+      }
+      let restarts = Dictionary(grouping: cause.members) { name in
+        report.causes.first { $0.kind == .restart && $0.members == [name] && $0.start >= cause.start }?.start
+      }
+      return restarts.sorted { $0.value[0] < $1.value[0] }.map {
+        .init(cause.title, members: $1, start: cause.start, end: $0)
+      }
+    }
+  }
+
   /// The beliefs of the members that have reported. Members do not record joins, so a process counts as known to all
   /// from its start.
-  private var beliefs: BeliefRecording {
+  private func beliefs(from origin: Double, to end: Double) -> BeliefRecording {
     enum Moment { case end, start, seen(MemberObservation) }
     let restarted = Set(report.causes.filter { $0.kind == .restart }.flatMap(\.members))
-    let newcomers = report.histories.filter { $0.started > max(0, origin) && !restarted.contains($0.name) }
+    let newcomers = report.histories.filter { $0.started > origin && !restarted.contains($0.name) }
     var moments: [(time: Double, name: String, what: Moment)] = newcomers.map { ($0.started, $0.name, .start) }
-    for cause in report.causes where ["kill", "crash", "leave", "start"].contains(cause.fault) {
+    for cause in report.causes where cause.isMoment {
       moments += cause.members.map { (cause.start, $0, cause.kind == .restart ? .start : .end) }
     }
-    moments += report.timeline.map { ($0.observation.time, $0.observer.name, .seen($0.observation)) }
-    let subjects = report.histories.flatMap(\.observations).compactMap(\.name)
+    moments += report.timeline.map { ($0.observation.time, $0.observer, .seen($0.observation)) }
+    let subjects = report.timeline.filter { $0.observation.id != nil }.compactMap(\.observation.name)
     var names = Set(report.histories.map(\.name) + subjects).subtracting(newcomers.map(\.name)).sorted()
     let founders = names.indices.map { Int32($0) }
     // The latest process of each name, the running ones, and the process that each ID stands for.
@@ -146,7 +217,7 @@ struct IncidentRenderer {
     let beliefs: [MemberObservation.Kind: BeliefRecording.Belief] = [
       .suspected: .suspect, .cleared: .alive, .died: .dead, .left: .left,
     ]
-    for (time, name, what) in moments.sorted(by: { $0.time < $1.time }) {
+    for (time, name, what) in moments.sorted(by: { $0.time < $1.time }) where time <= end {
       var found: [BeliefRecording.Change] = []
       switch what {
       case .end:
@@ -173,30 +244,8 @@ struct IncidentRenderer {
   // MARK: Scenario
 
   var scenario: String {
-    func words(_ names: [String]) -> String {
-      names.map { name in
-        let text = TerminalText.line(name).unicodeScalars.map {
-          "\\\"".unicodeScalars.contains($0) ? "\\\($0)" : "\($0)"
-        }
-        return " \"\(text.joined())\""
-      }.joined()
-    }
-    let trips = report.histories.map(\.roundTrip).filter { $0 > 0 }.sorted()
-    let latency = trips.isEmpty ? 0.0002 : min(max(trips[trips.count / 2] / 2, 0.000_05), 5)
-    var lines = ["# Written by shoal incident. The time 0s is \(clock(origin)).", "# \(outcome)"]
-    lines += report.notReplayed.map { "# Not reconstructed: \($0)." } + gaps.map { "# \($0)" }
-    lines +=
-      ["reconstruction", "members\(words(report.names))"]
-      + (report.voters.isEmpty ? [] : ["voters\(words(report.voters))"])
-    lines +=
-      ["latency \(Int(latency * 1e6))us", "jitter \(Int(latency * 2e5))us"] + report.settings.map { "set \($0)" }
-    for cause in report.causes {
-      let length = cause.end.map { " for \(Self.span(max(0.1, $0 - cause.start)))s" } ?? ""
-      lines.append(
-        "at \(Self.span(cause.start - origin))s \(cause.fault)\(words(cause.members))\(length)  # \(cause.kind.rawValue): \(cause.evidence)"
-      )
-    }
-    return lines.map { "\($0)\n" }.joined()
+    let comments = ["Written by shoal incident. The time 0s is \(date(origin))."] + outage + gaps
+    return (comments.map { "# \($0)" } + report.scenario(plain: TerminalText.line)).map { "\($0)\n" }.joined()
   }
 }
 #endif

@@ -191,13 +191,15 @@ function paint(canvas, cells, labels) {
   });
 }
 
-function drawMatrix({ labels, groupSize, frames, first }) {
+function drawMatrix({ labels, groupSize, frames, first, clockOffset }) {
   const canvas = $('#matrix canvas'), slider = $('#time'), button = $('#play'), unpacked = unpack(matrix);
   let timer = 0;
   function show() {
     const { time, correct } = frames[slider.value];
     paint(canvas, unpacked[slider.value], labels);
-    slider.setAttribute('aria-valuetext', $('#moment').textContent = timeText(time));
+    const moment = clockOffset ? `${new Date((clockOffset + time) * 1e3).toISOString().slice(11, 21)} UTC` : timeText(time);
+    slider.setAttribute('aria-valuetext', $('#moment').textContent = moment);
+    $('#correct').hidden = Boolean(clockOffset);
     $('#correct').textContent = `${Math.floor(correct * 100)} % of the running members have a correct member list.`;
     showMoment(time);
   }

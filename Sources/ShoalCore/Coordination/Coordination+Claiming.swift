@@ -68,7 +68,9 @@ extension Coordination {
     }
     // This member is asking the voters for a lease already, so there is nothing to do until they answer.
     if let lease = self.lease, !lease.isHeld || context.members.me.reign == nil { return }
-    if let due = attempt.wait(in: context) { return armCoordination(at: due, in: &context) }
+    if let due = attempt.wait(in: context) {
+      return armCoordination(at: due, for: due == attempt.notBefore ? .lease : .settling, in: &context)
+    }
     if context.members.livingCount > 1 { ask(in: &context) } else { claim(in: &context) }
   }
 
@@ -85,10 +87,10 @@ extension Coordination {
     awaitJobs(in: &context)
   }
 
-  mutating func armCoordination(at due: Instant, in context: inout EngineContext) {
+  mutating func armCoordination(at due: Instant, for purpose: TimerPurpose = .usual, in context: inout EngineContext) {
     if let armed = self.due, armed <= due { return }
     self.due = due
-    context.timers.set(.coordination, at: due)
+    context.timers.set(.coordination, key: purpose.rawValue, at: due)
   }
 
   /// Asks a few members whether they have the same view of the cluster. Members that have not confirmed are asked

@@ -74,6 +74,9 @@ extension Coordination {
 
   // MARK: Requests to the voters
 
+  /// What the next round of requests is awaited for. A coordinator replaces a dead voter at the end of a round.
+  private var roundPurpose: TimerPurpose { role.isCoordinator && voterPlan.missesVoter ? .missingVoter : .lease }
+
   /// Asks all voters to grant or renew this member's lease as coordinator. This member asks itself, too, if it is a
   /// voter.
   private mutating func askVoters(in context: inout EngineContext) {
@@ -90,7 +93,7 @@ extension Coordination {
       context.counters.leaseRequestsSent += 1
       sendLease(.leaseRequest, sequence: sequence, to: index, in: &context) { request.write(to: &$0) }
     }
-    armCoordination(at: lease.deadline(after: context.now), in: &context)
+    armCoordination(at: lease.deadline(after: context.now), for: roundPurpose, in: &context)
     askOwnVote(request, sequence: sequence, in: &context)
   }
 
@@ -146,7 +149,7 @@ extension Coordination {
     }
     self.lease?.isHeld = true
     self.lease?.nextRound = context.now + CoordinatorLease.renewal(context.settings.leaseTime)
-    armCoordination(at: context.now + CoordinatorLease.renewal(context.settings.leaseTime), in: &context)
+    armCoordination(at: context.now + CoordinatorLease.renewal(context.settings.leaseTime), for: .lease, in: &context)
     // A new cluster gets its UID before any member coordinates.
     if !knowsTerms, missingUID(under: lease, in: context) != nil {
       voterPlan.lookAgain()
@@ -181,11 +184,11 @@ extension Coordination {
     {
       attempt.backOff(in: &context)
       releaseLease(in: &context)
-      armCoordination(at: attempt.notBefore, in: &context)
+      armCoordination(at: attempt.notBefore, for: .lease, in: &context)
     } else if context.now >= lease.nextRound {
       askVoters(in: &context)
     } else {
-      armCoordination(at: lease.deadline(after: context.now), in: &context)
+      armCoordination(at: lease.deadline(after: context.now), for: roundPurpose, in: &context)
     }
   }
 

@@ -38,7 +38,7 @@ extension Coordination {
   mutating func hasGrantJustExpired(in context: inout EngineContext) -> Bool {
     guard isGrantWatched else { return false }
     isGrantWatched = context.now < vote.until
-    if isGrantWatched { armCoordination(at: vote.until, in: &context) }
+    if isGrantWatched { armCoordination(at: vote.until, for: .lease, in: &context) }
     return !isGrantWatched
   }
 

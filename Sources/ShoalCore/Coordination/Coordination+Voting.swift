@@ -53,7 +53,7 @@ extension Coordination {
     }
     defer {
       isGrantWatched = true
-      armCoordination(at: vote.until, in: &context)
+      armCoordination(at: vote.until, for: .lease, in: &context)
     }
     if grant(request, to: claimant, in: context) {
       writes.hold(grantTo: claimant, sequence: sequence)

@@ -17,6 +17,8 @@ struct VoterPlanner {
   /// The running voter that loses its vote next, and its successor, which has been added to the list.
   private var handover: (voter: UInt64, spare: UInt64)?
 
+  var missesVoter: Bool { !missingSince.isEmpty }
+
   func isDue(in context: borrowing EngineContext) -> Bool {
     checkedVersion != context.members.table.coordination.version || due.map { context.now >= $0 } ?? false
   }

@@ -31,6 +31,15 @@ extension Engine {
 
   package var networkProvenUntil: Instant { detector.networkProof.validUntil }
 
+  /// The members that UDP has not reached for several probes, while TCP does. If this member reaches no other over UDP,
+  /// it is the only one in the list.
+  package var reachedOnlyOverTCP: [NodeID] {
+    guard !context.tunnels.isEmpty else { return [] }
+    if detector.indirectRoutes.streak >= 5, livingCount > 2 { return [context.members.me.id] }
+    return detector.indirectRoutes.entries.filter { $0.count >= 3 && context.tunnels.stream(to: $0.id) != nil }.map(
+      \.id)
+  }
+
   package var doubtsStreams: Bool { detector.streams.isInDoubt }
 
   package mutating func noteWorkingStream() { detector.streams.noteSuccess() }

@@ -41,19 +41,22 @@ extension Engine {
   /// The number of timers that this member has set so far.
   package var timersSet: UInt64 { context.timers.nextOrder }
 
-  /// The timer that fires next, with the number of timers that were set before it. `isAboutPause` marks the suspicion
-  /// of a member whose machine accepts connections.
-  package var nextTimer: (kind: TimerKind, order: UInt64, isAboutPause: Bool)? {
-    guard let timer = context.timers.first else { return nil }
-    let slot = SlotIndex(Int32(truncatingIfNeeded: timer.key))
-    let isAboutPause =
-      timer.kind == .suspicion && context.members.isOccupied(slot)
-      && detector.suspicions[context.members.id(slot)]?.evidence.paths.contains(.stalled) == true
-    return (timer.kind, timer.order, isAboutPause)
+  /// The timer that fires next, with the number of timers that were set before it.
+  package var nextTimer: (kind: TimerKind, purpose: TimerPurpose, order: UInt64)? {
+    context.timers.first.map { ($0.kind, purpose(of: $0), $0.order) }
   }
 
-  /// The number of periodic probes in which a ping or its ack was lost, and a later ping was answered.
-  package var lostPings: UInt64 { detector.loss.lostPings }
+  private func purpose(of timer: TimerTable<TimerKind>.Timer) -> TimerPurpose {
+    switch timer.kind {
+    case .coordination: return TimerPurpose(rawValue: timer.key) ?? .usual
+    case .probe: return detector.loss.isFlagged ? .lossTest : .usual
+    case .suspicion:
+      let slot = SlotIndex(Int32(truncatingIfNeeded: timer.key))
+      guard context.members.isOccupied(slot) else { return .usual }
+      return detector.suspicions[context.members.id(slot)]?.evidence.paths.contains(.stalled) == true ? .pause : .usual
+    default: return .usual
+    }
+  }
 
   /// The smoothed round trip to the members of this member's region; 0 before the first one is measured.
   package var roundTrip: Nanoseconds { context.roundTrip(to: nil).smoothed }

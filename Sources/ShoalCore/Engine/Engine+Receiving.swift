@@ -30,6 +30,9 @@ extension Engine {
     do throws(WireError) {
       header = try DatagramHeader(from: &reader)
       fieldBytes = reader.remaining
+      if wasDead || detector.suspicions.count > 0 && detector.suspicions[sender] != nil {
+        context.outbox.found(.heardFromAbsent, about: sender)
+      }
       // While this member downloads the member list, it knows few others. So it accepts datagrams from every
       // authenticated process.
       isUnknownSender = context.members.find(sender) == nil && !context.isDownloading
@@ -195,6 +198,10 @@ extension Engine {
     if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }
     let ping = context.pings.take(sequence: sequence, from: sender)
     detector.answerCame(from: sender, isLate: ping == nil, in: &context)
+    if way == .datagram {
+      detector.indirectRoutes.noteLateAnswer(of: sender)
+      context.outbox.found(.answeredOverUDP, about: sender)
+    }
     guard let ping else {
       // No ping waits for this ack. It may come from a process that is a member already, but asks to join once more
       // because it has not heard of its admission. Then the ping has checked its address.

@@ -27,8 +27,17 @@ extension FailureDetector {
     recentContacts.silence(at: context.now) > context.settings.probeInterval / 2 * 3
   }
 
+  /// For how long this member has heard no other; nil for a gap that is usual between two probes.
+  func unusualSilence(at now: Instant, in context: borrowing EngineContext) -> Nanoseconds? {
+    let silence = recentContacts.silence(at: now)
+    return silence > 2 * context.settings.probeInterval && context.phase == .admitted ? silence : nil
+  }
+
   /// Records that this member has received something from another one, which ends its isolation.
   mutating func heard(_ sender: NodeID, in context: inout EngineContext) {
+    if let silence = unusualSilence(at: context.now, in: context) {
+      context.outbox.found(.silenceEnded(silence), about: sender)
+    }
     recentContacts.heard(sender, at: context.now)
     lastCallPings = 0
     sweep?.survivors.note(sender)

@@ -184,7 +184,6 @@ extension FailureDetector {
       if way == .datagram, probe.region == nil { loss.noteDirectAnswer(from: sender) }
       if probe.purpose == .periodic, probe.steps == 0 { loss.noteFirstPing(isAnswered: true) }
       if attempt > 0 { context.noteLoss(to: probe.region) }
-      if attempt > 0, probe.purpose == .periodic { loss.lostPings += 1 }
       if attempt == 0 {
         context.sample(roundTrip: context.now.since(probe.startedAt), to: probe.region)
       } else if attempt == probe.lastAttempt {
@@ -197,6 +196,9 @@ extension FailureDetector {
     if probe.purpose == .periodic || probe.purpose == .watch && context.homeCount == 1 { health.apply(-1) }
     let isDirect = probe.target == sender && context.tunnels.stream(to: sender) == nil
     noteReached(probe.target, directly: isDirect, via: sender, in: &context)
+    let answer: LinkFinding.Way =
+      isDirect ? attempt == 0 ? .firstPing : .repeatedPing : probe.target == sender ? .tunnel : .helper
+    context.outbox.found(.probeAnswered(answer, isPeriodic: probe.purpose == .periodic), about: probe.target)
     answerCame(from: sender, in: &context)
     if let region = probe.region {
       if probe.purpose == .watch, let via = context.farRegion(of: sender), via != region {
@@ -267,6 +269,8 @@ extension FailureDetector {
     noteForSweep(probe, in: &context)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
+    let paths = evidence(of: probe, in: context).paths
+    context.outbox.found(.probeFailed(since: probe.startedAt, paths, witnesses: probe.nackCount), about: probe.target)
     // In a mass failure, a refusal counts against the target, although no member of its region is left as a witness.
     let isSwept = probe.stream == .refusedTwice && sweep?.isRefusal == true && sweep?.isMassFailure == true
     if let region = probe.region, probe.bypass != nil || !isSwept && !blamesTarget(probe, in: context) {

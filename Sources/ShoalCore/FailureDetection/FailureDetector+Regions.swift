@@ -54,6 +54,7 @@ extension FailureDetector {
   ///
   /// - Parameter isLate: whether the request was given up already.
   mutating func answerCame(from sender: NodeID, isLate: Bool = false, in context: inout EngineContext) {
+    context.outbox.found(.answered, about: sender)
     guard let region = context.farRegion(of: sender) else { return }
     // Answers come, but after the end of their probes. So the round trip has grown, and must be measured anew.
     if isLate, unreachableRegions[region] != nil { context.farRegions[region] = RemoteRegions.Entry() }

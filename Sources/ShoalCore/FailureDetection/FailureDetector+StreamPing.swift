@@ -25,6 +25,7 @@ extension FailureDetector {
     probes[position].stream = .inconclusive
     if probes[position].purpose == .periodic { context.counters.probesAcked += 1 }
     context.counters.streamPingsAnswered += 1
+    context.outbox.found(.probeAnswered(.stream, isPeriodic: probes[position].purpose == .periodic), about: target)
     heard(target, in: &context)
     answerCame(from: target, in: &context)
     noteReached(target, directly: false, via: nil, in: &context)

@@ -230,7 +230,7 @@ extension FailureDetector {
       possibleWitnesses: possible > 0 ? max(1, min(possible, heard)) : 0)
   }
 
-  private func evidence(of probe: Probe, in context: borrowing EngineContext) -> Evidence {
+  func evidence(of probe: Probe, in context: borrowing EngineContext) -> Evidence {
     var evidence = Evidence(
       accuser: context.members.me.id, paths: probe.helpers.isEmpty ? .direct : [.direct, .indirect])
     switch probe.stream {

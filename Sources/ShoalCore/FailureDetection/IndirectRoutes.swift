@@ -7,6 +7,8 @@ struct IndirectRoutes {
     var helper: NodeID?
     /// When the member was first reached only in this indirect way, in wall clock milliseconds.
     let since: UInt64
+    /// The number of answers in a row that came indirectly.
+    var count = 1
   }
 
   /// The most members in the list. When it is full, the oldest entry is dropped. A missing entry only delays
@@ -14,19 +16,31 @@ struct IndirectRoutes {
   static let limit = 32
 
   private(set) var entries: [Entry] = []
+  /// The number of indirect answers since the last direct answer of any member.
+  private(set) var streak = 0
 
   mutating func note(_ id: NodeID, via helper: NodeID?, wallMilliseconds: UInt64) {
+    streak += 1
     if let position = entries.firstIndex(where: { $0.id == id }) {
       entries[position].helper = helper
+      entries[position].count += 1
       return
     }
     if entries.count >= Self.limit { entries.removeFirst() }
     entries.append(Entry(id: id, helper: helper, since: wallMilliseconds))
   }
 
+  /// Notes that a member has answered directly.
   mutating func remove(_ id: NodeID) {
+    streak = 0
     guard !entries.isEmpty else { return }
     entries.removeAll { $0.id == id }
+  }
+
+  /// Notes that UDP works with a member, although its tunnel or a helper has answered first.
+  mutating func noteLateAnswer(of id: NodeID) {
+    streak = 0
+    if let position = entries.firstIndex(where: { $0.id == id }) { entries[position].count = 0 }
   }
 
   subscript(id: NodeID) -> Entry? { entries.first { $0.id == id } }

@@ -45,8 +45,9 @@ struct PacketLossDetector {
   private var goodTests = 0
   /// The share of answers in the previous test, in percent; nil when it had no result, or this member was calm.
   private var lastPercent: Int?
-  /// The number of periodic probes whose target answered only a repeated ping: a ping or an ack was lost.
-  var lostPings: UInt64 = 0
+
+  /// Whether this member says in its record that it loses packets, until further tests have passed.
+  var isFlagged: Bool { verdict != .cleared }
 
   init() { answerers.reserveCapacity(SelfTest.peerLimit) }
 

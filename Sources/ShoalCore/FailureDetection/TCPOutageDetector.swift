@@ -18,6 +18,8 @@ struct TCPOutageDetector {
 
   var isInDoubt: Bool { doubt != nil }
   var isLost: Bool { failedTests >= Self.testsToFlag }
+  /// When the first sign of the present outage came; nil unless TCP is lost.
+  var lostSince: Instant? { isLost ? doubt?.since : nil }
   var isConfirmed: Bool { failedTests >= Self.testsToConfirm }
 
   mutating func noteTrouble(with peer: NodeID, at now: Instant) { if doubt == nil { doubt = (peer, now) } }

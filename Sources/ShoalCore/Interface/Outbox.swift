@@ -28,6 +28,8 @@ package struct Outbox {
   package var events: [EngineEvent] = []
   package var handovers: [StreamHandover] = []
   package internal(set) var pingResults: [PingResult] = []
+  /// Only the log of observations reads these, so they give the driver no work and do not count for `isEmpty`.
+  package internal(set) var linkFindings: [LinkFinding] = []
   package internal(set) var warnings: [OperatorWarning] = []
   /// Request to look up the address that this machine uses towards an endpoint, and to perform `setEndpoint` with it.
   /// Set when this node hears no other member, or has only a loopback address, because the machine may have another
@@ -70,6 +72,10 @@ package struct Outbox {
     transmits.isEmpty && streamActions.isEmpty && events.isEmpty && handovers.isEmpty && pingResults.isEmpty
       && memory == nil && states.isEmpty && warnings.isEmpty && addressQuery == nil && messages.isEmpty
       && publications.isEmpty && results.isEmpty
+  }
+
+  mutating func found(_ kind: LinkFinding.Kind, about peer: NodeID) {
+    linkFindings.append(LinkFinding(peer: peer, kind: kind))
   }
 
   /// Closes a connection for messages. `fault` is the reason, or nil for a regular close.
@@ -137,6 +143,7 @@ package struct Outbox {
     events = []
     Self.clear(&handovers)
     Self.clear(&pingResults)
+    Self.clear(&linkFindings)
     warnings = []
     addressQuery = nil
     memory = nil

@@ -147,3 +147,19 @@ package enum TimerKind: UInt8, BitwiseCopyable, Sendable {
   /// Probe further members after a mass failure.
   case sweep
 }
+
+/// What a timer waits for, where timers of one kind serve several settings.
+package enum TimerPurpose: UInt64, BitwiseCopyable, Sendable {
+  /// The kind of the timer says it all.
+  case usual
+  /// The suspect's machine accepts connections.
+  case pause
+  /// The member has lost many packets, and tests whether that has ended.
+  case lossTest
+  /// The list of candidates for coordinator must stay unchanged.
+  case settling
+  /// A lease or a vote runs out, or is renewed.
+  case lease
+  /// The coordinator renews its lease, until it may replace a dead voter.
+  case missingVoter
+}

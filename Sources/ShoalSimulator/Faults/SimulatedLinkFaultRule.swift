@@ -20,6 +20,7 @@ struct SimulatedLinkFaultRule {
     case resetStreams
     case halfOpenStreams
     case stallStreams
+    case firewall(Firewall)
   }
 
   let id: FaultID
@@ -47,7 +48,7 @@ struct SimulatedLinkFaultRule {
     case .flap(let down, let up):
       now.since(since) % max(1, down + up) < down && covers(sender, receiver)
     case .loss, .bursts, .duplicates, .late, .corruption, .truncation, .sizeLimit, .replay, .refuseStreams,
-      .resetStreams, .halfOpenStreams, .stallStreams:
+      .resetStreams, .halfOpenStreams, .stallStreams, .firewall:
       false
     }
   }
@@ -85,4 +86,12 @@ struct MachineSet {
   func contains(_ machine: Int32) -> Bool {
     isEverything || (members.indices.contains(Int(machine)) && members[Int(machine)])
   }
+}
+
+/// What a firewall does, beyond a plain cut.
+package enum Firewall: Sendable {
+  /// Drops all packets, and refuses connections as if the process had ended.
+  case rejects
+  /// Drops TCP alone.
+  case dropsTCP
 }

@@ -8,8 +8,8 @@ package final class CausalLog {
   /// What a step has waited for since its cause.
   package enum Wait: Equatable, Sendable {
     case timer(TimerKind)
-    /// The suspicion of a member whose machine accepts connections.
-    case suspicionOfPause
+    /// A timer whose kind serves several purposes.
+    case purpose(TimerPurpose)
     /// A member's turn to ping a member that it holds dead.
     case pingOfDead
     case network
@@ -117,7 +117,7 @@ package final class CausalLog {
     // A periodic timer sets itself again, but passes on what its member has learned since then.
     let isPeriodic = timer.kind == .gossip || (timer.kind == .probe || timer.kind == .compare) && setter >= 0
     let cause = isPeriodic ? max(setter, lastLearned[node.index] ?? -1) : setter
-    return (cause, timer.isAboutPause ? .suspicionOfPause : .timer(timer.kind))
+    return (cause, timer.purpose == .usual ? .timer(timer.kind) : .purpose(timer.purpose))
   }
 
   func noteEvent(at node: SimulatedNode) { lastLearned[node.index] = current }

@@ -79,6 +79,14 @@ struct SimulatedNetwork {
     return rules.contains { $0.cuts(sender, receiver, at: now) }
   }
 
+  /// The firewall that a request to connect meets on its way from one machine to another.
+  func firewall(from sender: Int32, to receiver: Int32) -> Firewall? {
+    for rule in rules where rule.covers(sender, receiver) {
+      if case .firewall(let firewall) = rule.effect { return firewall }
+    }
+    return nil
+  }
+
   // MARK: Datagrams
 
   /// What happens to one datagram on its way.
@@ -125,7 +133,7 @@ struct SimulatedNetwork {
     case .sizeLimit(let limit): if bytes > limit { (passage.trip, passage.isOverSize) = (nil, true) }
     case .replay(let chance, let within, let elsewhere):
       if happens(chance) { passage.replay = (random.jitter(within + 1), elsewhere) }
-    case .cut, .split, .flap, .refuseStreams, .resetStreams, .halfOpenStreams, .stallStreams: break
+    case .cut, .split, .flap, .refuseStreams, .resetStreams, .halfOpenStreams, .stallStreams, .firewall: break
     }
   }
 
@@ -175,7 +183,7 @@ struct SimulatedNetwork {
       case .loss(let chance), .corruption(let chance), .truncation(let chance): if happens(chance) { isLost = true }
       case .bursts: if isInBurst(index, way: SimulatedLinkFaultRule.way(sender, receiver)) { isLost = true }
       case .duplicates, .late, .sizeLimit, .replay, .cut, .split, .flap, .refuseStreams, .resetStreams,
-        .halfOpenStreams, .stallStreams:
+        .halfOpenStreams, .stallStreams, .firewall:
         break
       }
     }
@@ -191,7 +199,9 @@ struct SimulatedNetwork {
       case .resetStreams: return .reset
       case .halfOpenStreams: return .halfOpen
       case .stallStreams: return .stalled
-      case .loss, .bursts, .duplicates, .late, .corruption, .truncation, .sizeLimit, .replay, .cut, .split, .flap: break
+      case .loss, .bursts, .duplicates, .late, .corruption, .truncation, .sizeLimit, .replay, .cut, .split, .flap,
+        .firewall:
+        break
       }
     }
     return nil

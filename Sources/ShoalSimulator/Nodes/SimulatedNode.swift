@@ -17,6 +17,8 @@ package final class SimulatedNode {
   }
   package internal(set) var state = SimulatedProcessState.running
   package internal(set) var traffic = Traffic()
+  /// What the process has seen; nil unless the world keeps observations.
+  var observations: ObservationLog?
 
   var clock = SimulatedMachineClock()
   /// Encrypts and decrypts the node's datagrams; nil where encryption is only simulated.

@@ -41,6 +41,13 @@ extension World {
     return start(fault, order: nil)
   }
 
+  /// Puts a firewall on some links, until `end` or `healEverything`.
+  package func begin(_ firewall: Firewall, on links: Links) -> FaultID {
+    let id = start(firewall == .rejects ? .cut(links) : .stallStreams(links), order: nil)
+    network.add(rule(.firewall(firewall), on: links, id: id))
+    return id
+  }
+
   /// Ends a fault; does nothing when the fault has ended already.
   public func end(_ id: FaultID) {
     guard let position = active.firstIndex(where: { $0.id == id }) else { return }
@@ -248,12 +255,16 @@ extension World {
     }
   }
 
+  private func rule(_ effect: SimulatedLinkFaultRule.Effect, on links: Links, id: FaultID) -> SimulatedLinkFaultRule {
+    SimulatedLinkFaultRule(
+      id: id, effect: effect, senders: machineSet(links.senders), receivers: machineSet(links.receivers),
+      isMutual: links.isMutual, since: clock)
+  }
+
   /// The effect of a fault on links; nil when it has none.
   private func rule(_ fault: Fault, id: FaultID) -> SimulatedLinkFaultRule? {
     func make(_ links: Links, _ effect: SimulatedLinkFaultRule.Effect) -> SimulatedLinkFaultRule {
-      SimulatedLinkFaultRule(
-        id: id, effect: effect, senders: machineSet(links.senders), receivers: machineSet(links.receivers),
-        isMutual: links.isMutual, since: clock)
+      rule(effect, on: links, id: id)
     }
     switch fault {
     case .loss(let links, let percent): return make(links, .loss(perMillion: percent * 10_000))

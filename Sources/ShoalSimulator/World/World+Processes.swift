@@ -75,6 +75,7 @@ extension World {
   /// Makes one call into a node, and carries out what it asks for, as the driver of a real node does.
   func act(_ node: SimulatedNode, _ body: (inout Node<Engine>, Now, inout Outbox) -> Void) {
     let now = node.now(at: clock)
+    node.observations?.noteStep(at: now.monotonic, deadline: node.core.nextDeadline, of: node.engine)
     body(&node.core, now, &outbox)
     repeat {
       node.core.settle(now: now, into: &outbox)
@@ -97,6 +98,8 @@ extension World {
     for state in outbox.states { write(state, of: node) }
     if onResult != nil { unreported += outbox.results.map { (node.name, $0.value) } }
     let events = outbox.events
+    node.observations?.note(outbox.linkFindings, of: node.engine)
+    node.observations?.note(events, of: node.engine)
     for event in events { publish(event, of: node) }
     carryOutMessages(of: node)
     outbox.removeAll()

@@ -58,7 +58,11 @@ extension World {
   func dialAttempt(_ id: SimulatedConnectionID) {
     guard let link = links[id], link.dialer.isOpen else { return }
     let isBlocked = nodes[Int(link.dialer.process)].isBlocked
-    guard !isBlocked, !network.isCut(link.dialerMachine, link.machine, at: clock),
+    let firewall = network.firewall(from: link.dialerMachine, to: link.machine)
+    guard firewall != .rejects else {
+      return queue.add(.linkEnds(id, .refused, toDialer: true), at: arrival(on: link, toDialer: true))
+    }
+    guard !isBlocked, firewall == nil, !network.isCut(link.dialerMachine, link.machine, at: clock),
       !network.isSegmentLost(from: link.dialerMachine, to: link.machine)
     else {
       retryDial(link)
@@ -82,6 +86,7 @@ extension World {
     let isSilent =
       !machines[Int(link.machine)].isPowered || node?.isFrozen == true
       || network.isCut(link.machine, link.dialerMachine, at: clock)
+      || network.firewall(from: link.machine, to: link.dialerMachine) != nil
     guard !isSilent, !network.isSegmentLost(from: link.machine, to: link.dialerMachine) else {
       retryDial(link)
       return

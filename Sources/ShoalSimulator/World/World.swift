@@ -107,6 +107,11 @@ public final class World {
   /// Names of nodes that never coordinate. Applies to processes that start after the change.
   public var notEligible: Set<String> = []
 
+  /// Names of nodes that are declared workers. Applies to processes that start after the change.
+  package var workers: Set<String> = []
+  /// Whether processes that start from now on keep a log of observations, as real ones do.
+  package var keepsObservations = false
+
   /// Your own components, of which each process that starts from now on gets a copy. Default none.
   public var components: [any Component] = []
 
@@ -282,12 +287,14 @@ public final class World {
     var configuration = configuration
     if place.build == .plain { configuration.features = [] }
     if notEligible.contains(place.name) { configuration.coordination.isEligible = false }
+    if workers.contains(place.name) { configuration.coordination.role = .worker }
     let node = SimulatedNode(
       index: Int32(nodes.count), machine: machine, identity: identity, configuration: configuration,
       seed: identities.next(), interner: interner, memory: remembered(on: machine),
       components: restoredComponents(on: place),
       states: keepsState ? place.states : nil, clock: place.clock, at: clock)
     node.build = place.build
+    if keepsObservations { node.observations = ObservationLog() }
     node.keyGeneration = sealing.accepted.lowerBound
     node.sealed = sealing.makeSealed(identity.id, salt: identity.salt)
     nodes.append(node)

@@ -2,6 +2,7 @@ import Foundation
 import Programs
 import ShoalAdmin
 import ShoalCore
+import ShoalIncidents
 import Testing
 
 extension OutageFieldTests {
@@ -78,7 +79,7 @@ extension OutageFieldTests {
       in network: FieldNetwork
     ) async throws {
       // A busy machine may add short pauses of its own.
-      let causes = report.causes.filter { $0.kind != .pause || ($0.end ?? .infinity) - $0.start > 3 }
+      let causes = report.causes.filter { $0.kind != .pause || !$0.has(.slow) && ($0.end ?? .infinity) - $0.start > 3 }
       #expect(causes.map(\.kind) == [kind] && causes.first?.members == members, "\(report.causes)")
       #expect(report.deaths.sorted() == members && report.failovers.isEmpty != hasFailover)
       let failover = hasFailover ? "a failover in 5 of 5 runs" : "no failover"
@@ -119,7 +120,8 @@ extension OutageFieldTests {
         }
         try await check(freeze, is: .freeze, of: [frozen], hasFailover: true, in: network)
         let prediction = try await replay(network, "--set", "detection.toleratedFreeze=2s,5s")
-        #expect(prediction.contains("=5s: No member was declared dead by a majority. There was no failover."))
+        #expect(
+          prediction.contains(/=5s: There was no acting coordinator for .* No member was declared dead by a majority/))
 
         let partition = try await incident(network, leaving: 6) {
           try network.separate(["n6", "n7"])
@@ -133,11 +135,35 @@ extension OutageFieldTests {
         let browser = try await Browser.start(on: "n5", in: network)
         for page in ["incident", "replay"] {
           try browser.open("file://\(network.folder)/\(page).html")
-          try await browser.until("document.querySelector('.waterfall i') && !document.querySelector('#matrix').hidden")
+          try await browser.until(
+            "document.querySelector('.lane i.fault') && !document.querySelector('#matrix').hidden")
           try await browser.until("main", says: "n7\\\"</script>")
           #expect(
             try browser.consoleErrors() == [] && browser.run("return !document.querySelector('p b, td b')") as Bool)
         }
+      }
+    }
+
+    @Test("a death and its outage are still reported after all agents were restarted")
+    func deploy() async throws {
+      try await FieldNetwork.run { network in
+        try await start(network)
+        network.signal("n1", SIGKILL)
+        try await network.until("the others have replaced n1") {
+          Self.names.dropFirst().allSatisfy { isSettled($0, among: 6, in: network) }
+        }
+        for name in Self.names.dropFirst() {
+          let peer = name == "n2" ? "10.77.0.3" : "10.77.0.2"
+          network.signal(name, SIGTERM)
+          _ = try await network.ending(of: name)
+          try network.startAgent(on: name, ["--seed", peer], preset: "lan")
+          try await network.until("\(name) is back") { isSettled(name, among: 6, in: network) }
+          try await network.until("\(name) has the history") {
+            network.succeeds("curl -s 127.0.0.1:7947/v1/history | jq -e 'any(.events[]; .kind == \"died\")'", on: name)
+          }
+        }
+        let text = try network.shoal("n5", "incident").text
+        #expect(text.contains(/^There was no acting coordinator[\s\S]*these dead: n1 at [\s\S]*crash: n1\n/), "\(text)")
       }
     }
 

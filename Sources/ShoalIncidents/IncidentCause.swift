@@ -1,0 +1,65 @@
+/// One likely cause of what members have seen.
+package struct IncidentCause: Codable, Sendable, Hashable {
+  /// Commands of release 0.5 refuse further kinds, so a `Detail` says more.
+  package enum Kind: String, Codable, Sendable { case crash, pause, freeze, partition, loss, leave, restart, unknown }
+
+  /// What narrows a kind down. Most are words of a scenario's `cut`.
+  package enum Detail: String, Codable, Sendable {
+    /// Only packets to the members, or only packets from them, were dropped.
+    case inbound, outbound
+    /// Connections were refused, although the process ran.
+    case rejecting
+    /// The members did not reach each other either.
+    case separately
+    /// Only the link between the two members was affected.
+    case link
+    case udp, tcp
+    /// The process ran late all the time, as under a CPU limit.
+    case slow
+    /// A detail of a later release.
+    case other
+
+    package init(from decoder: any Decoder) throws { self = Self(rawValue: try String(from: decoder)) ?? .other }
+  }
+
+  package var kind: Kind
+  /// The affected members. For a partition they are its smaller side, and for a fault of all links there are none.
+  package var members: [String]
+  package var start: Double
+  /// Nil for an event of one moment, and for a fault that goes on.
+  package var end: Double?
+  package var evidence: String
+  /// The fault of `shoal-bench run` that comes nearest; empty if there is none.
+  package var fault: String
+  package var details: [Detail]?
+  /// The zone whose members are exactly the affected ones.
+  package var zone: String?
+
+  init(
+    _ kind: Kind, _ members: [String], _ start: Double, _ end: Double? = nil, as fault: String,
+    _ details: [Detail] = [],
+    evidence: String
+  ) {
+    (self.kind, self.members, self.fault, self.evidence) = (kind, members, fault, evidence)
+    (self.start, self.end) = (max(0, start), end.flatMap { $0.isFinite ? max(0, start, $0) : nil })
+    self.details = details.isEmpty ? nil : details
+  }
+
+  package func has(_ detail: Detail) -> Bool { details?.contains(detail) == true }
+
+  /// Whether the cause is the end of a process.
+  package var endsProcess: Bool { ["kill", "crash", "leave"].contains(fault) }
+
+  /// Whether the cause happens in a moment.
+  package var isMoment: Bool { endsProcess || kind == .restart }
+
+  /// Whether the other members could not reach the affected ones meanwhile.
+  package var isAbsence: Bool {
+    ["pause", "freeze", "cut"].contains(fault) && ![.link, .udp, .tcp].contains(where: has)
+  }
+
+  /// Whether the cause affects a member at some time from `from` to `to`.
+  func touches(_ name: String, from: Double, to: Double) -> Bool {
+    start <= to && from <= end ?? (isMoment ? start : .infinity) && (members.isEmpty || members.contains(name))
+  }
+}
