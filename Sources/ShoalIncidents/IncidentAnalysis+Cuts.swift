@@ -21,20 +21,22 @@ extension IncidentAnalysis {
     var details: [IncidentCause.Detail] = []
   }
 
-  /// Maximum number of moments that are examined. Deaths at further ones stay unexplained.
-  private static let momentLimit = 2_000
+  /// Maximum number of misses that are looked at, over all moments. Deaths at further moments stay unexplained.
+  private static let workLimit = 20_000_000
   /// Probe periods by which the cuts of one group may seem to begin or end apart.
   private static let groupSpread = 4.0
 
   mutating func explainCuts() {
     let deaths = Dictionary(grouping: model.take(where: \.isSecondHand).filter(\.isDeath), by: \.subject)
-    for _ in 0..<Self.momentLimit {
-      guard let moment = busiestMoment else { return }
+    var work = 0
+    while work < Self.workLimit, let moment = busiestMoment {
+      work += 10 * model.misses.count
       let active = model.misses.filter { $0.start <= moment && moment <= $0.end }
       guard !explainTotalOutage(at: moment, active) else { continue }
       let links = BrokenLinks(active.map { ($0.observer, $0.subject) })
       let costs = costsOfBlame(at: moment, active)
       let blamed = links.smallestCause { costs[$0] ?? 1 }
+      work += blamed.count * model.misses.count / 4
       let cuts = blamed.sorted().compactMap { cut(of: $0, among: blamed, active) }
       let spans = Dictionary(uniqueKeysWithValues: cuts.map { ($0.name, $0.start - period...$0.end) })
       model.take { miss in

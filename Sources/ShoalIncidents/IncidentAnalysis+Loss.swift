@@ -215,15 +215,3 @@ extension IncidentAnalysis {
     return !isSlow && pow(chance, Double(count)) < 1e-6
   }
 }
-
-extension [Double] {
-  /// The first place at which a condition holds that then holds for the rest.
-  fileprivate func place(where holds: (Double) -> Bool) -> Int {
-    var (low, high) = (0, count)
-    while low < high {
-      let middle = (low + high) / 2
-      if holds(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
-  }
-}

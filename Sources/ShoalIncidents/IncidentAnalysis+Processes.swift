@@ -10,8 +10,8 @@ extension IncidentAnalysis {
       let (start, end) = (max(0, stall.time - (stall.seconds ?? 0)), stall.time)
       let window = start - period...end + 1.5 * period
       // A member that is cut off as well is still missed after its stall.
-      let missed = model.take { $0.id == history.id && window.contains($0.start) && $0.last <= end + period / 2 }
-      model.take { $0.observer == history.name && window.contains($0.start) && $0.end < end + 3 * period }
+      let missed = model.take(beginning: window) { $0.id == history.id && $0.last <= end + period / 2 }
+      model.take(beginning: window) { $0.observer == history.name && $0.end < end + 3 * period }
       guard !missed.isEmpty || end - start >= 1 else { continue }
       let isFrozen = missed.paths.contains(.stream) && !missed.paths.contains(.stalled)
       let machine =

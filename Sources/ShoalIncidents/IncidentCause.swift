@@ -58,6 +58,18 @@ package struct IncidentCause: Codable, Sendable, Hashable {
     ["pause", "freeze", "cut"].contains(fault) && ![.link, .udp, .tcp].contains(where: has)
   }
 
+  /// This cause for JSON, from which a command of release 0.5 writes scenarios. It ignores `details`, so a fault that is
+  /// harmless only because of them becomes one without an effect.
+  var withPlainFault: IncidentCause {
+    var cause = self
+    if fault.isEmpty || [.link, .udp, .tcp, .slow].contains(where: has) {
+      cause.fault = "lose 0%"
+    } else if fault == "cut", members.isEmpty {
+      cause.fault = "cut all"
+    }
+    return cause
+  }
+
   /// Whether the cause affects a member at some time from `from` to `to`.
   func touches(_ name: String, from: Double, to: Double) -> Bool {
     start <= to && from <= end ?? (isMoment ? start : .infinity) && (members.isEmpty || members.contains(name))

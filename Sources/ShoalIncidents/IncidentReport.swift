@@ -3,6 +3,9 @@ package import ShoalCore
 /// `GET /v1/incident`: a record of what members have seen, with the outage and its likely causes.
 @dynamicMemberLookup
 package struct IncidentReport: Codable, Sendable, Hashable {
+  /// Probe intervals within which members must have fallen silent to count as one side of a partition.
+  private static let episodeLength = 60.0
+
   package private(set) var record: IncidentRecord
   /// The names of the members of that time: the coordinators in their order, then the others by seniority.
   package private(set) var names: [String] = []
@@ -27,19 +30,22 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     (self.record, self.until) = (record, max(0, min(until, record.seconds)))
     let analysis = IncidentAnalysis(record)
     causes = analysis.causes
-    let silent = causes.filter { $0.kind == .unknown && $0.endsProcess }.flatMap(\.members)
+    // Machines that fell silent long before the last ones did not take a majority with them.
+    let silences = causes.filter { $0.kind == .unknown && $0.endsProcess }
+    let episode = (silences.map(\.start).max() ?? 0) - Self.episodeLength * record.probeInterval
+    let silent = silences.filter { $0.start >= episode }.flatMap(\.members)
     var unreached = Set(record.missing.filter { $0.reason == .noAnswer }.map(\.name) + silent)
     if record.histories.count == 1, !analysis.observations(.isolated).isEmpty {
       unreached.formUnion((record.processes ?? []).filter { $0.status == MemberStatus.dead.name }.map(\.name))
       unreached.remove(record.histories[0].name)
     }
     self.unreached = unreached.sorted()
-    let answered = record.histories.count + record.missing.count { $0.reason == .olderRelease }
-    if unreached.count < answered {
+    let others = (record.processes ?? []).filter(\.isLiving).map(\.name) + record.missing.map(\.name)
+    if unreached.count < Set(record.histories.map(\.name) + others).subtracting(unreached).count {
       outage = measureOutage()
       addUnexplained()
     } else {
-      blameOwnSide()
+      blameOwnSide(since: episode)
     }
     causes = causes.filter { $0.start <= self.until }.sorted { $0.start < $1.start }
     outage?.cut(at: self.until)
@@ -99,6 +105,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
   /// Names the deaths that have no cause, and the members that answer probes but not the question.
   private mutating func addUnexplained() {
     let lead = 5 * record.probeInterval
+    var victims: [Int: Set<String>] = [:]
     for death in outage?.deaths ?? [] {
       let isExplained = causes.contains {
         $0.endsProcess
@@ -107,8 +114,21 @@ package struct IncidentReport: Codable, Sendable, Hashable {
             && $0.touches(death.name, from: death.time - lead, to: death.time)
       }
       guard !isExplained else { continue }
+      // The members of a cut-off side have declared others dead, and may still spread that when they return.
+      let healed = causes.firstIndex { cause in
+        cause.kind == .partition && cause.isAbsence && cause.members.count > 1
+          && cause.end.map { abs(death.time - $0) < lead } == true
+      }
+      if let healed {
+        victims[healed, default: []].insert(death.name)
+        continue
+      }
       let evidence = "a majority declared it dead, and nothing in the records explains that"
       causes.append(IncidentCause(.unknown, [death.name], death.time, death.time, as: "", evidence: evidence))
+    }
+    for (place, names) in victims {
+      causes[place].evidence +=
+        "; on their return, their verdicts made a majority hold \(names.count) of the others dead"
     }
     for gap in record.missing where gap.reason == .noAnswer {
       guard !causes.contains(where: { $0.members.contains(gap.name) && ($0.endsProcess || $0.end == nil) }) else {
@@ -121,10 +141,11 @@ package struct IncidentReport: Codable, Sendable, Hashable {
   }
 
   /// Replaces the causes that blame an unreached majority by one that names the members that have answered.
-  private mutating func blameOwnSide() {
+  private mutating func blameOwnSide(since episode: Double) {
     let own = record.histories.map(\.name)
     func isCurrent(_ cause: IncidentCause) -> Bool {
-      cause.end == nil && (cause.kind == .unknown || cause.kind == .partition && cause.isAbsence)
+      cause.end == nil && cause.start >= episode
+        && (cause.kind == .unknown || cause.kind == .partition && cause.isAbsence)
     }
     guard let start = causes.filter(isCurrent).map(\.start).min() else { return }
     causes.removeAll(where: isCurrent)
@@ -163,7 +184,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     try record.encode(to: encoder)
     var container = encoder.container(keyedBy: Key.self)
     try container.encode(names, forKey: .names)
-    try container.encode(causes, forKey: .causes)
+    try container.encode(causes.map(\.withPlainFault), forKey: .causes)
     try container.encodeIfPresent(outage, forKey: .outage)
     try container.encode(unreached, forKey: .unreached)
     try container.encode(until, forKey: .until)

@@ -2,7 +2,6 @@
 /// their times.
 package struct OutageMeter {
   package enum Change {
-    /// The member's process starts, and knows which members are down.
     case starts
     case ends
     /// The member's beliefs are known from now on, or not any more.
@@ -61,12 +60,14 @@ package struct OutageMeter {
       }
       accusers[name] = nil
       dead.remove(name)
-      let down = unreachable.filter { members[$0]?.isDown == true && $0 != name }
-      update(name) { ($0.isDown, $0.stalls, $0.followed, $0.gone) = (false, 0, nil, down) }
+      update(name) { ($0.isDown, $0.stalls, $0.followed, $0.gone) = (false, 0, nil, []) }
     case .ends:
       for subject in members[name]?.gone ?? [] { accusers[subject]?.remove(name) }
       update(name) { ($0.isDown, $0.isObserver) = (true, false) }
-    case .observes(let isObserver): update(name) { $0.isObserver = isObserver }
+    case .observes(let isObserver):
+      // A new process does not list the members that were down before it joined.
+      let down = unreachable.filter { members[$0]?.isDown == true && $0 != name }
+      update(name) { ($0.isObserver, $0.gone) = (isObserver, $0.gone.union(down)) }
     case .isCutOff(let begins): update(name) { $0.cuts = max(0, $0.cuts + (begins ? 1 : -1)) }
     case .isStalled(let begins): update(name) { $0.stalls = max(0, $0.stalls + (begins ? 1 : -1)) }
     case .follows(let next):

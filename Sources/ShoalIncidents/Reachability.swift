@@ -97,16 +97,22 @@ struct Reachability {
       all[place].paths.formUnion(Evidence.Paths(rawValue: seen.paths ?? 0))
       if seen.kind == .died { all[place].isDeath = true }
       if seen.witnesses ?? 0 > 0 { all[place].isWitnessed = true }
-      if seen.kind == .cleared { (all[place].end, open[id]) = (seen.time, nil) }
+      if seen.kind == .cleared { (all[place].end, open[id]) = (max(all[place].start, seen.time), nil) }
     }
     return all
   }
 
   /// Removes the misses that have found their cause, and returns them.
+  ///
+  /// - Parameter window: when they began, if that is known. It spares a pass over all misses.
   @discardableResult
-  mutating func take(where isExplained: (Miss) -> Bool) -> [Miss] {
-    let taken = misses.filter(isExplained)
-    if !taken.isEmpty { misses.removeAll(where: isExplained) }
+  mutating func take(beginning window: ClosedRange<Double>? = nil, where isExplained: (Miss) -> Bool) -> [Miss] {
+    let places =
+      window.map { window in
+        misses.place { $0.start >= window.lowerBound }..<misses.place { $0.start > window.upperBound }
+      } ?? misses.indices
+    let taken = misses[places].filter(isExplained)
+    if !taken.isEmpty { misses.replaceSubrange(places, with: misses[places].filter { !isExplained($0) }) }
     return taken
   }
 
@@ -122,5 +128,17 @@ extension [Reachability.Miss] {
   var observers: String {
     let count = Set(map(\.observer)).count
     return count == 1 ? "1 member" : "\(count) members"
+  }
+}
+
+extension Array {
+  /// The first place at which a condition holds that then holds for the rest.
+  func place(where holds: (Element) -> Bool) -> Int {
+    var (low, high) = (0, count)
+    while low < high {
+      let middle = (low + high) / 2
+      if holds(self[middle]) { high = middle } else { low = middle + 1 }
+    }
+    return low
   }
 }

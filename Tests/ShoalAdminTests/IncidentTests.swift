@@ -200,6 +200,20 @@ extension IncidentReport {
     }
   }
 
+  @Test("machines that were replaced one by one are no unreached majority")
+  func replaced() async throws {
+    try await TestCluster.run(members: 3) { cluster in
+      for member in 0..<3 {
+        try await cluster.addMember()
+        try await cluster.run(for: .seconds(100))
+        await cluster.powerOff(member)
+        try await cluster.run(for: .seconds(100))
+      }
+      let report = await IncidentReport(cluster[3], seconds: 600)
+      #expect(summary(report) == (0..<3).map { "unknown node-\($0)" } && report.outage?.wrongViews.seconds ?? 99 < 12)
+    }
+  }
+
   @Test("faults that no probe fails for are named: a broken link, and blocked UDP", arguments: [true, false])
   func detours(isLink: Bool) async throws {
     let report = try await incident(seed: 1) { cluster in

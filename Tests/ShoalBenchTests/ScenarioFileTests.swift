@@ -105,6 +105,11 @@ import Testing
     arguments: [
       ("members 4\nat 1s crash 75%", "--runs 20", "There was a failover in"),
       ("members 50\nat 1s crash 30%", "", "15 of the 50 members dead"),
+      (
+        "members 3\nat 1s leave node-2\nat 9s join 3", "--expect wrong_views.max<1",
+        "Most member lists were wrong for 0 s"
+      ),
+      ("members 5\nset gossip.fanout=2\nat 1s kill 1", "--preset wan", "Line 2 had no effect, because --preset"),
       ("members 6\nat 1s cut all", "", "only 0 % of the members have the converged view"),
       ("members 6\nat 1s crash coordinator\nat 2s crash coordinator", "", "Line 3 had no effect"),
       ("members a,1b,2c\nset detection.toleratedFreeze=1s\nat 1s freeze 1b for 4s", "--preset wan", "No member was"),
@@ -142,7 +147,8 @@ import Testing
       "at 7000h kill 1", "at 190h kill all every 9h", "members 5001", "members 1,000", "members a a", "loss 0,5",
       "loss 95%", "at 1s kill 1 inbound", "at 1s cut 1 udp tcp", "at 1s cut 1 from", "at 1s cut 1 from node-99",
       "at 1s cut 1 for 5s repeat 2 every 3s", "at 1s kill 1 repeat 0 every 3s", "at 1s delay 1", "at 1s join node-1",
-      "at 1s join all", "at 1s join 5000", "servers node-99", "observed weather", "observed failovers -1",
+      "at 1s join all", "at 1s join 5000", "servers node-99", "observed weather", "observed until 9s",
+      "observed failovers -1",
       "latency 40", "set gossip.fanuot=2", "set detection.toleratedPause=1s", "voters x", "sleep 3", "jitter 2ms",
       "at 1s kill \u{1B}[2J",
     ])

@@ -30,7 +30,8 @@ struct GradedIncident: Sendable {
 
   init(seed: UInt64, faults: Int, nodes: Int?) throws {
     let staged = StagedIncident(seed: seed, faults: faults, nodes: nodes)
-    let (truth, cluster) = try Self.play(ScenarioFile(staged.text, path: "seed \(seed)"), seed: seed, keepsObservations: true)
+    let (truth, cluster) = try Self.play(
+      ScenarioFile(staged.text, path: "seed \(seed)"), seed: seed, keepsObservations: true)
     guard let record = cluster.world.incidentRecord(seconds: truth.seconds, at: staged.reporter) else {
       throw StepFailure("Seed \(seed): the healthy member \(staged.reporter) does not run.")
     }
@@ -50,7 +51,7 @@ struct GradedIncident: Sendable {
           : !Set(cause.members).isDisjoint(with: fault.members)
       }
       // In a large cluster, the members of a small side never probe each other, so "each alone" is not graded.
-      var titles = Set(own.map { $0.title.replacing(/ \(each alone\)|, each alone/, with: "") })
+      var titles = Set(own.map { $0.title.replacing(" (each alone)", with: "").replacing(", each alone", with: "") })
       if !own.isEmpty, !Set(own.flatMap(\.members)).isSuperset(of: fault.members) { titles.insert("too few members") }
       verdicts.append((fault.kind, titles))
     }

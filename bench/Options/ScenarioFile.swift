@@ -34,6 +34,8 @@ struct ScenarioFile: Sendable {
   /// What happened to the real cluster, and until when; nil if the file does not say.
   private(set) var observed: OutageSummary?
   private(set) var observedUntil: Duration?
+  /// The words that have followed `observed`, each with its line.
+  private var observations: [String: Int] = [:]
   /// Parts of the real cluster that the file lacks.
   private(set) var notReplayed: [String] = []
 
@@ -65,6 +67,11 @@ struct ScenarioFile: Sendable {
       do { try add(Self.words(of: line), line: place + 1) } catch { throw mistake("\(error)", in: place + 1) }
     }
     guard !steps.isEmpty else { throw ValidationError("\(path) has no fault; add a line such as: at 10s crash 30%") }
+    if let line = observations.values.min(),
+      let absent = ["no-coordinator", "deaths", "failovers"].first(where: { observations[$0] == nil })
+    {
+      throw mistake("the real outcome is incomplete; add a line \"observed \(absent)\"", in: line)
+    }
     // Options may depend on each other, so the wrong line is the first from which on the final error appears.
     func error(upTo count: Int) -> String? {
       do { _ = try RunOptions.parse(options.prefix(count).flatMap { ["--\($0.name)", $0.value] }) } catch {
@@ -131,7 +138,9 @@ struct ScenarioFile: Sendable {
     case "servers": servers = (line, try ScenarioStep.targets(rest))
     case "not-eligible": notEligible = (line, try ScenarioStep.targets(rest))
     case "not-replayed": notReplayed += rest.map(\.text)
-    case "observed": try add(observation: rest)
+    case "observed":
+      try add(observation: rest)
+      observations[rest[0].text] = line
     case "reconstruction" where rest.isEmpty: isReconstruction = true
     case _ where Self.optionNames.contains(keyword) && !first.text.dropLast().contains(":"):
       let value = rest.map(\.text).joined(separator: keyword == "set" && rest.contains { $0.text == "=" } ? "" : " ")

@@ -77,6 +77,7 @@ struct RunFile: SimulatedScenario {
     var samples = Samples()
     samples.add(.timeToOneView, cluster.world.admittedCount == 0 ? nil : time)
     samples.add(cluster.viewCurve)
+    play.awaitCoordinator()
     let result = play.result
     samples.play = result
     if cluster.plan.configuration.coordination.isEnabled {
@@ -108,11 +109,16 @@ struct RunFile: SimulatedScenario {
       + views
   }
 
-  /// Says which lines have found no member.
+  /// Says which lines had no effect: settings that an option has replaced, and faults that have found no member.
   func idleLines(in outcomes: [Outcome]) -> [String] {
-    Set(outcomes.flatMap(\.runs).compactMap(\.play).flatMap(\.idleLines)).sorted().map {
-      "Line \($0) had no effect in at least one run, because it found no member to hit."
+    let used = Set(options.settings.map { $0.text.prefix { $0 != "=" } })
+    let dropped = file.options.filter { $0.name == "set" && !used.contains($0.value.prefix { $0 != "=" }) }
+    return dropped.map {
+      "Line \($0.line) had no effect, because --preset or --config replaces it. To keep it, add --set \($0.value)."
     }
+      + Set(outcomes.flatMap(\.runs).compactMap(\.play).flatMap(\.idleLines)).sorted().map {
+        "Line \($0) had no effect in at least one run, because it found no member to hit."
+      }
   }
 
   func consequences(in outcome: Outcome) -> String {

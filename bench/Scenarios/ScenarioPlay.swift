@@ -76,6 +76,12 @@ final class ScenarioPlay {
     world.run(to: start + cast.length)
   }
 
+  /// Lets time pass until a coordinator acts, if the real cluster was observed for longer.
+  func awaitCoordinator() {
+    guard let until = cast.file.observedUntil, cluster.plan.configuration.coordination.isEnabled else { return }
+    world.run(until: \.hasOneCoordinator, limit: min(SimulatedCluster.limit, max(.zero, start + until - world.now)))
+  }
+
   /// The outage so far. If the file says until when the real cluster was observed, the outage ends then too.
   var result: Result {
     let end = cast.file.observedUntil.map { $0 / .seconds(1) } ?? now

@@ -23,6 +23,10 @@ struct MemberDetailRoutes: Sendable {
       let query = try QueryParameters(of: request, texts: ["since", "until"])
       let since = (try query.seconds("since", in: 1...IncidentRecord.longestSpan) ?? .seconds(3_600)) / .seconds(1)
       let until = (try query.seconds("until", in: 0...IncidentRecord.longestSpan) ?? .zero) / .seconds(1)
+      guard until < since else {
+        throw AdminFailure(
+          .invalid, "until is \(until), but must be less than since: both count seconds back from now.")
+      }
       try mesh.requireJoined()
       var record = await mesh.collectRecord(seconds: since)
       record.inherit(feed.history(after: 0).events)

@@ -1232,7 +1232,7 @@ components:
         start: {type: number}
         end: {type: number}
         evidence: {type: string}
-        fault: {type: string, description: "The nearest fault of shoal-bench run, or empty."}
+        fault: {type: string, description: "The nearest fault of shoal-bench run that needs no details; lose 0% if there is none."}
         details: {type: array, items: {type: string}, description: "Of inbound, outbound, rejecting, separately, link, udp, tcp and slow."}
         zone: {type: string, description: The zone that has exactly these members.}
     Observations:

@@ -96,14 +96,15 @@ struct IncidentCommand: AsyncParsableCommand {
     do { text = try TextFile.read(file, limit: Self.fileLimit) } catch {
       throw CommandFailure("\(file) cannot be read: \(FileFailure.reason(for: error)).")
     }
-    guard let whole = try? ReportCoding.decode(IncidentRecord.self, from: Data(text.utf8)).dropping(first: 0) else {
+    guard let saved = try? ReportCoding.decode(IncidentReport.self, from: Data(text.utf8)) else {
       throw CommandFailure(
         "\(file) is no record of an incident, as \"shoal incident --json\" and incidentRecord write them.")
     }
+    let whole = saved.record
     let all = min(max(1, whole.seconds), Double(IncidentRecord.longestSpan))
     let (since, until) = try window(before: Double(whole.start) / 1_000 + whole.seconds, whole: all)
     let record = whole.dropping(first: whole.seconds - since)
-    return IncidentReport(record, until: record.seconds - until)
+    return IncidentReport(record, until: record.seconds - (self.until == nil ? whole.seconds - saved.until : until))
   }
 
   private func write(_ text: String, to path: String) throws {

@@ -80,7 +80,7 @@ struct IncidentRenderer {
 
   /// Says whose observations are missing.
   private var gaps: [String] {
-    let reasons: [(IncidentReport.Gap.Reason, String)] = [
+    let reasons: [(IncidentRecord.Gap.Reason, String)] = [
       (.noAnswer, "Did not answer"), (.dead, "Dead, and not asked"),
       (.olderRelease, "No record, as in releases before 0.5"),
     ]
