@@ -63,7 +63,7 @@ package enum ChartTextFormatter {
   /// A value and its uncertainty, rounded to the first digit of the uncertainty, as in `2.4 s` and `0.2 s`. Counts keep
   /// their digits.
   package static func figure(_ value: Double, error: Double, unit: String) -> (value: String, error: String) {
-    guard error > 0, error.isFinite else { return (figure(value, unit: unit), "0") }
+    guard error > abs(value) * 1e-9, error.isFinite else { return (short(value, unit: unit), "0") }
     let step = pow(10, log10(min(error, abs(value) > 0 ? abs(value) / 2 : error)).rounded(.down))
     let rounded = unit == "1" && value == value.rounded() ? value : (value / step).rounded() * step
     let errorStep = pow(10, log10(error).rounded(.down))

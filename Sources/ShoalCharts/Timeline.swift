@@ -55,8 +55,11 @@ package struct Timeline: Sendable {
     let rows = lanes.map { label, bars in
       let shown = bars.filter { $0.end >= span.lowerBound && $0.start <= span.upperBound }.map { bar in
         let place = "left:\(percent(bar.start))%;width:\(percent(bar.end) - percent(bar.start))%"
+        // A character takes about a hundredth of a lane. The tooltip has what does not fit.
+        let room = Int(percent(bar.end) - percent(bar.start)) - 1
+        let label = [bar.text[...], bar.text.prefix { $0 != "," }].first { $0.count <= room } ?? ""
         let tip = "\(text(of: max(bar.start, span.lowerBound))): \(bar.text)"
-        return #"<i class="\#(bar.style)" style="\#(place)" title="\#(markup(tip))">\#(markup(bar.text))</i>"#
+        return #"<i class="\#(bar.style)" style="\#(place)" title="\#(markup(tip))">\#(markup(String(label)))</i>"#
       }
       return #"<p>\#(markup(label))</p><div class="lane">\#(shown.joined())</div>\#n"#
     }

@@ -3,7 +3,7 @@ import ShoalCore
 /// Explains misses by processes that stood still or have ended.
 extension IncidentAnalysis {
   /// Smallest share of probe periods with a late timer, for a process to count as slow.
-  private static let slowShare = 0.8
+  private static let slowShare = 0.5
 
   mutating func explainStalls(of history: ObservationHistory) {
     for stall in history.observations where stall.kind == .stalled {

@@ -132,6 +132,11 @@ package struct OutageMeter {
     }
   }
 
+  /// Whether a member is reachable, and not known to have given up its term.
+  private func mayAct(_ name: String) -> Bool {
+    members[name].map { $0.isReachable && (!$0.isObserver || $0.followed == name) } ?? true
+  }
+
   /// Adds the time since the last measurement to the spans of the present state.
   private mutating func measure(until end: Double) {
     let start = exchange(&measuredUntil, with: end)
@@ -143,7 +148,7 @@ package struct OutageMeter {
         spans.append(.init(start: start, end: end, name: name))
       }
     }
-    if let acting = followers.first(where: { 2 * $0.value > countedCount && !unreachable.contains($0.key) }) {
+    if let acting = followers.first(where: { 2 * $0.value > countedCount && mayAct($0.key) }) {
       extend(&outage.terms, name: acting.key)
     } else if hasCoordination, !isForming {
       extend(&outage.withoutCoordinator)

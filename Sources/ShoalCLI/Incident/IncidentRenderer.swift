@@ -61,7 +61,7 @@ struct IncidentRenderer {
         let length = spans.count > 1 ? "\(ChartTextFormatter.tenths(span.end - span.start)) " : ""
         return "\(length)from \(moment(span.start))\(span.end >= report.seconds ? " until now" : "")"
       }
-      return ["\(subject) for \(ChartTextFormatter.tenths(spans.seconds)): \(Self.first(longest))."]
+      return ["\(subject) for \(ChartTextFormatter.tenths(spans.seconds))\(spans.count > 1 ? ":" : "") \(Self.first(longest))."]
     }
     func events(_ events: [OutageReport.Event]) -> String {
       Self.first(events.map { "\(TerminalText.line($0.name)) at \(moment($0.time))" })
@@ -93,7 +93,7 @@ struct IncidentRenderer {
     let early =
       report.inherited == nil
       ? "What happened before \(moment(first)) is not known."
-      : "What happened before \(moment(first)) is known only from the agents' history of events."
+      : "What happened before \(moment(first)) is known only from the agents' history of events, in which faults may begin seconds late."
     return reasons.compactMap { reason, words in
       let names = report.missing.filter { $0.reason == reason }.map { TerminalText.line($0.name) }
       return names.isEmpty ? nil : "\(words): \(names.joined(separator: ", "))."
