@@ -24,7 +24,9 @@ extension IncidentReport {
     func time(_ seconds: Double) -> String { "\(ChartTextFormatter.plain((seconds * 10).rounded() / 10))s" }
     func named(_ role: String) -> Set<String> { Set((record.processes ?? []).filter { $0.role == role }.map(\.name)) }
     let (workers, barred) = (named("worker"), named("notEligible"))
-    var lines = ["reconstruction", "members\(words(names))"]
+    var lines = [
+      "reconstruction", "members\(words(names.filter { !workers.contains($0) } + names.filter(workers.contains)))",
+    ]
     let roles = [
       ("voters", record.voters), ("servers", workers.isEmpty ? [] : names.filter { !workers.contains($0) }),
       ("not-eligible", names.filter(barred.contains)), ("not-replayed", record.notReplayed),

@@ -77,6 +77,15 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     if histories.count > record.histories.count {
       changes.append((record.histories.map(Self.admission).min() ?? 0, IncidentRecord.heir, .observes(false)))
     }
+    // A member that was missed before the examined time had been declared dead by then, unless that comes later.
+    for subject in causes.filter({ $0.start == 0 && ($0.isAbsence || $0.endsProcess) }).flatMap(\.members) {
+      for history in histories where history.name != subject {
+        let first = history.observations.first {
+          $0.name == subject && [.suspected, .died, .cleared].contains($0.kind)
+        }
+        if first?.kind == .cleared { changes.append((0, history.name, .holdsLeft(subject))) }
+      }
+    }
     for (name, seen) in timeline {
       switch (seen.kind, seen.name) {
       case (.coordinator, let next): changes.append((seen.time, name, .follows(next)))

@@ -44,6 +44,8 @@ package struct OutageMeter {
   /// The latest coordinator of a majority; nil while the cluster forms.
   private var coordinator: String?
   private var isForming: Bool
+  /// Whether the beliefs of any member were known yet.
+  private var hasBegun = false
   private var measuredUntil = 0.0
 
   /// - Parameter isForming: whether the cluster has yet to get its first coordinator. The wait for it is no outage.
@@ -65,6 +67,7 @@ package struct OutageMeter {
       for subject in members[name]?.gone ?? [] { accusers[subject]?.remove(name) }
       update(name) { ($0.isDown, $0.isObserver) = (true, false) }
     case .observes(let isObserver):
+      hasBegun = true
       // A new process does not list the members that were down before it joined.
       let down = unreachable.filter { members[$0]?.isDown == true && $0 != name }
       update(name) { ($0.isObserver, $0.gone) = (isObserver, $0.gone.union(down)) }
@@ -140,7 +143,7 @@ package struct OutageMeter {
   /// Adds the time since the last measurement to the spans of the present state.
   private mutating func measure(until end: Double) {
     let start = exchange(&measuredUntil, with: end)
-    guard observerCount > 0, start < end else { return }
+    guard hasBegun, start < end else { return }
     func extend(_ spans: inout [OutageReport.Span], name: String? = nil) {
       if spans.last?.end == start, spans.last?.name == name {
         spans[spans.count - 1].end = end
@@ -154,6 +157,7 @@ package struct OutageMeter {
       extend(&outage.withoutCoordinator)
     }
     if claimants.count > 1 { extend(&outage.withTwoCoordinators) }
+    guard countedCount > 0 else { return }
     let isStale = unreachable.contains { 2 * goneCounts[$0, default: 0] <= countedCount }
     if isStale || goneCounts.contains(where: { 2 * $0.value >= countedCount && !unreachable.contains($0.key) }) {
       extend(&outage.wrongViews)

@@ -200,6 +200,14 @@ extension IncidentReport {
     }
   }
 
+  @Test("an examined time that begins amid a partition has no wrong views that the whole lacks")
+  func lateBeginning() async throws {
+    let whole = try await incident(seed: 1) { try await Self.cut([6], for: 20, in: $0) }
+    let part = IncidentReport(whole.record.dropping(first: 18))
+    #expect(summary(part) == ["partition node-6"] && part.causes.first?.start == 0, "\(part.causes)")
+    #expect(part.outage?.wrongViews.seconds ?? 9 < 1.5)
+  }
+
   @Test("machines that were replaced one by one are no unreached majority")
   func replaced() async throws {
     try await TestCluster.run(members: 3) { cluster in
@@ -269,6 +277,8 @@ extension IncidentReport {
       #expect(try await incident("{}").errors.contains("is no record of an incident"))
       #expect(
         try await incident(text, "--since", "1m", "--until", "2m").errors.contains("--until must lie after --since"))
+      #expect(
+        try await incident(text, "--since", "2h", "--until", "1h").errors.contains("says nothing about that time"))
       // No figure in a file may crash the command.
       for figure in ["1e308", "-1e308", "0"] {
         let absurd = text.replacing(/"(time|seconds|started|since|roundTrip|uncertainty)":[0-9.e-]+/) {

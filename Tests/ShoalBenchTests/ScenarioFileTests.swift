@@ -94,6 +94,16 @@ import Testing
       report.phases?.max { $0.seconds < $1.seconds }?.setting == "coordination.voterTimeout", "\(report.phases ?? [])")
   }
 
+  @Test(
+    "when a partition heals, the verdicts of its small side kill no member of the large one",
+    arguments: [(20, 5, 5), (200, 10, 8)])
+  func healing(members: Int, side: Int, seconds: Int) async throws {
+    let result = try await run(
+      "members \(members)\nat 5s cut \(side) for \(seconds)s",
+      "--runs \(members > 50 ? 3 : 20) --expect deaths.max<=\(side)")
+    #expect(result.status == 0, "\(result.errors)")
+  }
+
   @Test("a member may have the name of a keyword")
   func keywords() async throws {
     let text = try await run("members from udp c d e f\nat 1s cut from udp for 9s").text
@@ -110,6 +120,10 @@ import Testing
         "Most member lists were wrong for 0 s"
       ),
       ("members 5\nset gossip.fanout=2\nat 1s kill 1", "--preset wan", "Line 2 had no effect, because --preset"),
+      (
+        "members 5\nat 1s crash all\nat 31s start all", "--expect no_coordinator.p50>=30", "no acting coordinator for 3"
+      ),
+      ("members 5\nat 1s cut 100% for 9s", "--expect no_coordinator.p50>=9", "no acting coordinator for"),
       ("members 6\nat 1s cut all", "", "only 0 % of the members have the converged view"),
       ("members 6\nat 1s crash coordinator\nat 2s crash coordinator", "", "Line 3 had no effect"),
       ("members a,1b,2c\nset detection.toleratedFreeze=1s\nat 1s freeze 1b for 4s", "--preset wan", "No member was"),
@@ -147,7 +161,8 @@ import Testing
       "at 7000h kill 1", "at 190h kill all every 9h", "members 5001", "members 1,000", "members a a", "loss 0,5",
       "loss 95%", "at 1s kill 1 inbound", "at 1s cut 1 udp tcp", "at 1s cut 1 from", "at 1s cut 1 from node-99",
       "at 1s cut 1 for 5s repeat 2 every 3s", "at 1s kill 1 repeat 0 every 3s", "at 1s delay 1", "at 1s join node-1",
-      "at 1s join all", "at 1s join 5000", "servers node-99", "observed weather", "observed until 9s",
+      "at 1s join all", "at 1s join 5000", "servers node-99", "servers node-1 node-2", "observed weather",
+      "observed until 9s",
       "observed failovers -1",
       "latency 40", "set gossip.fanuot=2", "set detection.toleratedPause=1s", "voters x", "sleep 3", "jitter 2ms",
       "at 1s kill \u{1B}[2J",

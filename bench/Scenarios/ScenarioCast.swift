@@ -32,6 +32,9 @@ struct ScenarioCast {
       throw file.mistake("name at most \(Quorum.seatLimit) voters", in: file.voters.line)
     }
     for (line, targets) in [file.servers, file.notEligible].compactMap(\.self) { _ = try members(targets, line: line) }
+    if let (line, servers) = file.servers, try members(servers, line: line).first != all.first {
+      throw file.mistake("the oldest member starts the cluster, so \(names[0].prefix(80)) must be a server", in: line)
+    }
     for step in file.steps {
       if let peers = step.peers { _ = try count(of: peers, line: step.line) }
       guard try end(of: step) <= ScenarioFile.timeLimit else {
@@ -102,7 +105,7 @@ struct ScenarioCast {
       case .names: try members(targets, line: line).count
       }
     guard (1...names.count).contains(count) else {
-      throw file.mistake("a fault hits 1 to \(names.count) members, or up to 100%", in: line)
+      throw file.mistake("give 1 to \(names.count) members, or up to 100%", in: line)
     }
     return count
   }

@@ -158,10 +158,9 @@ final class ScenarioPlay {
   }
 
   private func impairLinks(_ step: ScenarioStep, of names: [String], peers: [String]?) {
-    var isTotal = false
-    if case .all = step.targets { isTotal = step.interval == nil && peers == nil }
     let isGroup = step.verb == .cut && !step.details.contains(.separately)
     let rest = Set(cast.all).subtracting(names).sorted()
+    let isTotal = peers == nil && step.interval == nil && rest.allSatisfy { world.node(named: $0) == nil }
     let (own, others) = (Nodes.named(names), peers.map(Nodes.named) ?? (isGroup ? .named(rest) : .everyone))
     let links: Links =
       isTotal

@@ -94,6 +94,9 @@ struct AdviseCommand: ParsableCommand {
     var falseDeaths: Int { Int(((report.figures(.falseDeaths).mean ?? 0) * Double(report.runs)).rounded()) }
   }
 
+  /// Times without a coordinator that differ by at most this factor count as equal. The faster detection then wins.
+  private static let equalOutages = 1.2
+
   private var longestFreeze: Duration { freeze ?? CoreConfiguration.lan.detection.toleratedFreeze }
   private var runCount: Int { runs ?? min(20, max(3, 3_000 / max(1, nodes))) }
 
@@ -194,7 +197,10 @@ struct AdviseCommand: ParsableCommand {
         + "\(best.median(.deadEverywhere).value), and no healthy member was declared dead.")
     guard best.candidate.file == nil else { return }
     if let config { file.say("Replace the preset and both tolerances in \(config.path), and keep the rest.") }
-    for (title, lines) in [("agent.yaml", best.candidate.yaml), ("Swift", best.candidate.swift)] {
+    let yaml = best.candidate.yaml + (quorum.map { ["expected-size: \($0)"] } ?? [])
+    let swift =
+      best.candidate.swift + (quorum.map { ["configuration.coordination.quorum = .expectedSize(\($0))"] } ?? [])
+    for (title, lines) in [("agent.yaml", yaml), ("Swift", swift)] {
       file.say("\nIn \(title):\n" + lines.map { "  \($0)" }.joined(separator: "\n"))
     }
   }
@@ -204,7 +210,9 @@ struct AdviseCommand: ParsableCommand {
       result.candidate.toleratedFreeze >= longestFreeze && result.falseDeaths == 0
         && result.report.figures(.deadEverywhere).max != nil
     }
-    return safe.filter { $0.traffic <= Double(traffic) }.min { ($0.outage, $0.detection) < ($1.outage, $1.detection) }
+    let affordable = safe.filter { $0.traffic <= Double(traffic) }
+    let shortest = affordable.map(\.outage).min() ?? 0
+    return affordable.filter { $0.outage <= Self.equalOutages * shortest }.min { $0.detection < $1.detection }
       ?? safe.min { $0.traffic < $1.traffic }
   }
 }
@@ -225,6 +233,8 @@ private struct Trial: SimulatedScenario {
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
+    // A quorum still moves its votes while the members are new.
+    if cluster.plan.configuration.coordination.quorum != .none { cluster.run(for: .seconds(60)) }
     cluster.beginMeasuring()
     var samples = Samples()
     let before = cluster.sent()

@@ -56,20 +56,23 @@ struct IncidentCommand: AsyncParsableCommand {
     if file == nil { _ = try window(before: Date().timeIntervalSince1970, whole: 3_600) }
     let paths = [html, scenario, file].compactMap(\.self)
     guard html != "-", scenario != "-", Set(paths).count == paths.count else {
-      throw ValidationError("--html and --scenario each need a file of their own.")
+      throw ValidationError("\(file == nil ? "" : "--file, ")--html and --scenario each need a file of their own.")
     }
   }
 
   /// The beginning and the end of the examined time, in seconds before `now`.
   private func window(before now: Double, whole: Double) throws -> (since: Double, until: Double) {
-    let (since, until) = (since?.seconds(before: now) ?? whole, until?.seconds(before: now) ?? 0)
+    let since = since?.seconds(before: now) ?? whole
+    var until = until?.seconds(before: now) ?? 0
+    // A time of day that has not come yet ends the examined time now.
+    if case .timeOfDay = self.until, self.since != nil, until >= since, until > 43_200 { until = 0 }
     guard (1...Double(IncidentRecord.longestSpan)).contains(since) else {
-      throw ValidationError(
-        "--since is \(since.isFinite ? ChartTextFormatter.tenths(since) : "\(since) s") ago; give 1s to 7d.")
+      throw ValidationError("--since must lie 1s to 7d in the past. Clock times are in UTC.")
     }
     guard until < since else {
       throw ValidationError(
-        "--until must lie after --since, which is \(ChartTextFormatter.tenths(since)) ago. Times of day are in UTC.")
+        "--until must lie after --since\(self.since == nil ? ", so give an earlier --since" : ""). Clock times are in UTC."
+      )
     }
     return (since, max(0, until))
   }
@@ -103,6 +106,10 @@ struct IncidentCommand: AsyncParsableCommand {
     let whole = saved.record
     let all = min(max(1, whole.seconds), Double(IncidentRecord.longestSpan))
     let (since, until) = try window(before: Double(whole.start) / 1_000 + whole.seconds, whole: all)
+    guard until < all else {
+      let start = MemberRecordReport.clock(whole.start)
+      throw CommandFailure("\(file) begins at \(start), after --until, so it says nothing about that time.")
+    }
     let record = whole.dropping(first: whole.seconds - since)
     return IncidentReport(record, until: record.seconds - (self.until == nil ? whole.seconds - saved.until : until))
   }

@@ -61,7 +61,9 @@ struct IncidentRenderer {
         let length = spans.count > 1 ? "\(ChartTextFormatter.tenths(span.end - span.start)) " : ""
         return "\(length)from \(moment(span.start))\(span.end >= report.seconds ? " until now" : "")"
       }
-      return ["\(subject) for \(ChartTextFormatter.tenths(spans.seconds))\(spans.count > 1 ? ":" : "") \(Self.first(longest))."]
+      return [
+        "\(subject) for \(ChartTextFormatter.tenths(spans.seconds))\(spans.count > 1 ? ":" : "") \(Self.first(longest))."
+      ]
     }
     func events(_ events: [OutageReport.Event]) -> String {
       Self.first(events.map { "\(TerminalText.line($0.name)) at \(moment($0.time))" })
@@ -89,6 +91,8 @@ struct IncidentRenderer {
       "Records before \(moment($0)) are incomplete, because these members started later or saw too much: "
         + "\(Self.list(short.map(\.name)))."
     }
+    let cutOff =
+      report.causes.contains { $0.start == 0 } ? "A fault had begun before this time; give an earlier --since." : nil
     let first = report.record.firstRecorded
     let early =
       report.inherited == nil
@@ -97,7 +101,7 @@ struct IncidentRenderer {
     return reasons.compactMap { reason, words in
       let names = report.missing.filter { $0.reason == reason }.map { TerminalText.line($0.name) }
       return names.isEmpty ? nil : "\(words): \(names.joined(separator: ", "))."
-    } + [incomplete, first > 0 ? early : nil].compactMap(\.self)
+    } + [cutOff, incomplete, first > 0 ? early : nil].compactMap(\.self)
   }
 
   /// The causes, with the repeats of each one behind its first.
@@ -125,7 +129,7 @@ struct IncidentRenderer {
   /// What each member saw, beginning with the members that stalled longest and suspected most.
   private var memberRows: [[String]] {
     let rows = report.histories.map { history in
-      let seen = Dictionary(grouping: history.observations, by: \.kind)
+      let seen = Dictionary(grouping: history.observations.filter { $0.time <= report.until }, by: \.kind)
       let stall = seen[.stalled]?.compactMap(\.seconds).max()
       let counts = [
         seen[.suspected]?.count, seen[.died]?.count, seen[.coordinator]?.count { $0.name != nil },
@@ -139,7 +143,7 @@ struct IncidentRenderer {
         + trips.map { $0 > 0 ? ChartTextFormatter.figure($0, unit: "s") : "-" }
       return (weight: (stall ?? 0, counts[0]), cells: cells)
     }
-    return [["member", "suspicions", "deaths", "terms", "lost pings", "longest stall", "round trip", "at most"]]
+    return [["member", "suspected", "saw die", "coordinators", "lost pings", "longest stall", "round trip", "at most"]]
       + rows.sorted { $0.weight > $1.weight }.map(\.cells)
   }
 

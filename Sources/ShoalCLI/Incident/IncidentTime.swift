@@ -13,7 +13,7 @@ enum IncidentTime: Sendable {
 
   init(_ text: String) throws {
     guard text.contains(":") else {
-      self = .ago(try UnitParser.seconds(text))
+      self = .ago(text == "now" ? 0 : try UnitParser.seconds(text))
       return
     }
     let pattern =

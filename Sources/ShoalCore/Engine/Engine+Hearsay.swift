@@ -1,8 +1,8 @@
 /// Checks reports about other members before this member believes them. When a comparison of member lists reports a
 /// death, or an unknown process that may have died, this member first pings the reported process itself.
 ///
-/// When two halves of a split cluster meet again, each half considers the members of the other half dead. Without these
-/// pings, both halves would believe these deaths. With them, each member refutes its own death.
+/// When two halves of a split cluster meet again, each half considers the members of the other half dead. Such a death
+/// comes by a comparison, or by gossip that was on its way. Without these pings, both halves would believe it. With them, each member refutes its own death.
 extension Engine {
   /// Pings an unknown process that others report, up to three times. One ping may not be enough: if both sides have
   /// forgotten each other, the protection against replays drops the first ping and the first ack.
@@ -43,6 +43,23 @@ extension Engine {
 
   /// Accepts a reported death, because the accused member has not answered this member's pings.
   mutating func accusedSilent(_ claim: MembershipUpdate.Claim, evidence: Evidence) {
-    _ = merge(.dead(claim, evidence), from: UpdateOrigin(source: .piggyback))
+    mergeAccusation(claim, status: .dead, evidence: evidence, from: UpdateOrigin(source: .piggyback), isVerified: true)
+    followChanges()
+  }
+
+  /// Probe intervals after an accuser's return for which its verdicts may stem from the time when it was cut off.
+  private static var returnPeriods: UInt64 { 5 }
+
+  /// Whether a verdict may come from the other side of a network partition that has just healed: its accuser is suspected
+  /// or dead here, or has only just returned. Gossip from that side may still be on its way.
+  func mayComeFromOtherSide(_ evidence: Evidence) -> Bool {
+    guard context.uses(.hearsayVerification), let accuser = context.members.find(evidence.accuser),
+      accuser != context.members.myIndex
+    else { return false }
+    let span = Self.returnPeriods * context.settings.probeInterval / .milliseconds(1)
+    // A member returns by a refutation, which raises its incarnation. One that has just joined has made none.
+    return context.members.status(accuser) != .alive
+      || context.members.incarnation(accuser) > 1
+        && context.members.table.statusSince(accuser) &+ span > context.time.wallMilliseconds
   }
 }

@@ -198,8 +198,10 @@ extension Engine {
 
   // MARK: Accusations, deaths and departures
 
-  private mutating func mergeAccusation(
-    _ claim: MembershipUpdate.Claim, status reported: MemberStatus, evidence: Evidence, from origin: UpdateOrigin
+  /// - Parameter isVerified: whether this member has pinged the accused one in vain.
+  mutating func mergeAccusation(
+    _ claim: MembershipUpdate.Claim, status reported: MemberStatus, evidence: Evidence, from origin: UpdateOrigin,
+    isVerified: Bool = false
   ) {
     guard let index = context.members.find(claim.id) else { return }
     let known = context.members.incarnation(index)
@@ -208,7 +210,8 @@ extension Engine {
       return
     }
     let isLiving = context.members.status(index).isLiving
-    let isHearsay = reported == .dead && isLiving && origin.source == .repair
+    let isHearsay =
+      reported == .dead && isLiving && !isVerified && (origin.source == .repair || mayComeFromOtherSide(evidence))
     // A report of a death is not believed if the accuser heard no other member at all.
     let isUntrustedVerdict = reported == .dead && evidence.paths.contains(.alone) && isLiving
     // Classic SWIM only suspects a member that another member's list holds dead, as memberlist does.
