@@ -26,7 +26,7 @@ package struct Timeline: Sendable {
   }
 
   private let title: String
-  private let span: ClosedRange<Double>
+  private let times: ClosedRange<Double>
   private let lanes: [(label: String, bars: [Bar])]
   /// Seconds that are added to a time to get the time of day; nil for an axis in seconds.
   private let clockOffset: Double?
@@ -38,7 +38,7 @@ package struct Timeline: Sendable {
 
   package init(_ title: String, span: ClosedRange<Double>, clockOffset: Double?, lanes: [(label: String, bars: [Bar])])
   {
-    (self.title, self.span, self.clockOffset, self.lanes) = (title, span, clockOffset, lanes)
+    (self.title, times, self.clockOffset, self.lanes) = (title, span, clockOffset, lanes)
   }
 
   private func text(of time: Double) -> String {
@@ -46,26 +46,26 @@ package struct Timeline: Sendable {
   }
 
   var html: String {
-    let length = span.upperBound - span.lowerBound
+    let length = times.upperBound - times.lowerBound
     guard length > 0 else { return "" }
     func percent(_ time: Double) -> Double {
-      (min(1, max(0, (time - span.lowerBound) / length)) * 10_000).rounded() / 100
+      (min(1, max(0, (time - times.lowerBound) / length)) * 10_000).rounded() / 100
     }
     let markup = ChartTextFormatter.markup
     let rows = lanes.map { label, bars in
-      let shown = bars.filter { $0.end >= span.lowerBound && $0.start <= span.upperBound }.map { bar in
+      let shown = bars.filter { $0.end >= times.lowerBound && $0.start <= times.upperBound }.map { bar in
         let place = "left:\(percent(bar.start))%;width:\(percent(bar.end) - percent(bar.start))%"
         // A character takes about a hundredth of a lane. The tooltip has what does not fit.
         let room = Int(percent(bar.end) - percent(bar.start)) - 1
         let label = [bar.text[...], bar.text.prefix { $0 != "," }].first { $0.count <= room } ?? ""
-        let tip = "\(text(of: max(bar.start, span.lowerBound))): \(bar.text)"
+        let tip = "\(text(of: max(bar.start, times.lowerBound))): \(bar.text)"
         return #"<i class="\#(bar.style)" style="\#(place)" title="\#(markup(tip))">\#(markup(String(label)))</i>"#
       }
       return #"<p>\#(markup(label))</p><div class="lane">\#(shown.joined())</div>\#n"#
     }
     let (step, offset) = (Self.steps.first { $0 * 6 >= length } ?? length, clockOffset ?? 0)
     let ticks = stride(
-      from: ((span.lowerBound + offset) / step).rounded(.up) * step, through: span.upperBound + offset, by: step
+      from: ((times.lowerBound + offset) / step).rounded(.up) * step, through: times.upperBound + offset, by: step
     )
     .map {
       #"<span style="left:\#(percent($0 - offset))%">\#(text(of: $0 - offset + (clockOffset == nil ? 0 : 0.001)))</span>"#

@@ -34,7 +34,7 @@ extension IncidentAnalysis {
 
   /// The lost pings that no process and no lasting detour explains, earliest first.
   private var lostPings: [Ping] {
-    var excused: [String: [(span: ClosedRange<Double>, peer: String?)]] = [:]
+    var excused: [String: [(times: ClosedRange<Double>, peer: String?)]] = [:]
     for cause in causes {
       for name in cause.members {
         excused[name, default: []].append((cause.start - period...(cause.end ?? cause.start) + 3 * period, nil))
@@ -48,7 +48,7 @@ extension IncidentAnalysis {
       }
     }
     func isExcused(_ name: String?, with peer: String?, at time: Double) -> Bool {
-      name.flatMap { excused[$0] }?.contains { $0.span.contains(time) && ($0.peer == nil || $0.peer == peer) } == true
+      name.flatMap { excused[$0] }?.contains { $0.times.contains(time) && ($0.peer == nil || $0.peer == peer) } == true
     }
     return observations(.lostPings).flatMap { prober, seen -> [Ping] in
       // Release 0.5 only counts the pings.

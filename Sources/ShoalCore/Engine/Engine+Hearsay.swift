@@ -1,8 +1,9 @@
-/// Checks reports about other members before this member believes them. When a comparison of member lists reports a
-/// death, or an unknown process that may have died, this member first pings the reported process itself.
+/// Checks reports about other members before this member believes them. It first pings a process that may be dead only in
+/// the eyes of a partition's other side, and an unknown process that may have died.
 ///
-/// When two halves of a split cluster meet again, each half considers the members of the other half dead. Such a death
-/// comes by a comparison, or by gossip that was on its way. Without these pings, both halves would believe it. With them, each member refutes its own death.
+/// When two halves of a split cluster meet again, each half considers the members of the other half dead. These deaths
+/// come by comparisons of member lists, and by gossip that was on its way. Without the pings, both halves would believe
+/// them. With the pings, each member refutes its own death.
 extension Engine {
   /// Pings an unknown process that others report, up to three times. One ping may not be enough: if both sides have
   /// forgotten each other, the protection against replays drops the first ping and the first ack.
