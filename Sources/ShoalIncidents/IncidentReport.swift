@@ -149,7 +149,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     }
   }
 
-  /// Replaces the causes that blame an unreached majority by one that names the members that have answered.
+  /// Replaces the causes that blame an unreached majority by a partition of the members that have answered.
   private mutating func blameOwnSide(since episode: Double) {
     let own = record.histories.map(\.name)
     func isCurrent(_ cause: IncidentCause) -> Bool {

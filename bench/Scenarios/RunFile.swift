@@ -9,7 +9,7 @@ import ShoalSimulator
 struct RunFile: SimulatedScenario {
   static let configuration = CommandConfiguration(
     commandName: "run",
-    abstract: "Play a scenario of your own, or one that shoal incident wrote: the outage, deaths and failovers.",
+    abstract: "Play your own scenario, or a file from shoal incident: the outage, deaths and failovers.",
     usage: "shoal-bench run <file> [<options>]",
     discussion: """
       The file has members, network, settings and faults, one to a line. Options override the file.

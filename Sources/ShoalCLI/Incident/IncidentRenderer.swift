@@ -168,7 +168,7 @@ struct IncidentRenderer {
     let ends = report.causes.map { $0.end ?? ($0.isMoment ? $0.start : report.until) } + spans.map(\.end)
     let start = max(0, min(origin, (spans.map(\.start).min() ?? .infinity) - IncidentReport.lead))
     let end = max(start + 1, min(report.until, (ends.max() ?? report.until) + IncidentReport.lead))
-    let source = file.map { " --file \(TerminalText.line($0).debugDescription)" } ?? ""
+    let source = file.map { " --file '\(TerminalText.line($0).replacing("'", with: "'\\''"))'" } ?? ""
     var page = HTMLReportPage(
       title: "What the members saw", setting: setting, findings: self.outage + gaps, chart: nil,
       command: "shoal incident\(source) --since \"\(date(0))\" --until \"\(date(report.until + 1))\"")

@@ -58,7 +58,7 @@ extension Engine {
       accuser != context.members.myIndex
     else { return false }
     let span = Self.returnPeriods * context.settings.probeInterval / .milliseconds(1)
-    // A member returns by a refutation, which raises its incarnation. One that has just joined has made none.
+    // A member returns by a refutation, which raises its incarnation. A new member has made no refutation.
     return context.members.status(accuser) != .alive
       || context.members.incarnation(accuser) > 1
         && context.members.table.statusSince(accuser) &+ span > context.time.wallMilliseconds
