@@ -169,7 +169,7 @@ let package = Package(
       options, logging, products("Yams", of: "Yams", when: tools)),
     library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
     library(
-      "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], heap,
+      "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], deque, heap,
       [.target(name: "ShoalIncidents", condition: tools)],
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
@@ -209,10 +209,12 @@ package.targets += [
   program(
     "ShoalBenchTLS", ["AllocationCounter"], nio, products("NIOTLS", of: "swift-nio"), tls, path: "bench/rivals/tls"),
   .target(name: "AllocationCounter", path: "bench/Support/AllocationCounter"),
+  .target(name: "SlowClock", path: "bench/Support/SlowClock"),
   library("EngineWorkload", ["ShoalCore"], in: "bench/Support"),
   library("PlayedFaults", ["Shoal", "ShoalCore"], nioCore, in: "bench/Support"),
   program(
-    "CallWorkload", ["AllocationCounter", "Shoal"], nio, logging, path: "bench/Support/CallWorkload"),
+    "CallWorkload", ["AllocationCounter", "Shoal", "SlowClock"], nio, logging, path: "bench/Support/CallWorkload"),
+  program("EmptyServer", products("Hummingbird", of: "hummingbird", when: tools), path: "bench/Support/EmptyServer"),
   library("Programs", in: "bench/Support"),
 ]
 

@@ -177,7 +177,7 @@ final class ClientDriver: @unchecked Sendable {
 
 /// A client's part in the work of its loop.
 extension ClientDriver: NodeLoopDelegate {
-  func send(_ outbox: inout Outbox) { messages.take(outbox.handovers) }
+  func send(_ outbox: inout Outbox, wasEngineCalled: Bool) { messages.take(outbox.handovers) }
 
   func resolve(_ id: DNSLookupID, host: String, port: UInt16) {
     loop.seeds.lookUp(host, port: port).whenSuccess { endpoints in
@@ -196,7 +196,7 @@ extension ClientDriver: NodeLoopDelegate {
   /// Keeps commands about topics from the engine, because members publish and subscribe for the client.
   func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands.filter { !subscriber.takes($0) } }
 
-  func didStep() {
+  func didStep(wasEngineCalled: Bool) {
     let (members, revision) = read { ($0.members, $0.membersRevision) }
     let events = listDiffer.follow(members, revision: revision) { publisher.hasReaders }
     if !events.isEmpty { publisher.publish(events) { _ in } }

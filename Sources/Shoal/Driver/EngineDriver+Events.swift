@@ -38,6 +38,7 @@ extension EngineDriver {
       state.transport = reporter.counters
       state.times = times.totals
       state.membersRevision = engine.membersRevision
+      state.hasJoined = engine.phase == .admitted && !engine.isFetchingMembers
       for event in events {
         switch event {
         case .joinFailed(let failure):

@@ -8,7 +8,7 @@ extension EngineDriver: TransportReceiver {
   func received(_ datagram: ByteBuffer, from source: Endpoint) {
     guard !loop.isClosed else { return }
     let now = runtime.now
-    willStep(at: now)
+    willStep(at: now, deadline: loop.deadline)
     let isKeyKnown = datagrams.open(datagram, from: source, at: now) {
       engine.record(handle: $0)
     } known: {
@@ -28,18 +28,18 @@ extension EngineDriver: TransportReceiver {
 
 /// A member's part in the work of its loop.
 extension EngineDriver: NodeLoopDelegate {
-  func willStep(at now: Now) {
-    observations.noteStep(at: now.monotonic, deadline: loop.deadline, of: engine)
-    if let lag = loop.deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
+  func willStep(at now: Now, deadline: Instant?) {
+    observations.noteStep(at: now.monotonic, deadline: deadline, of: engine)
+    if let lag = deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
       lag > Nanoseconds(configuration.detection.probeInterval)
     {
       messages.noteStall(at: now.monotonic)
     }
-    guard let salt = datagrams.renewSaltIfNeeded(at: now, deadline: loop.deadline) else { return }
+    guard let salt = datagrams.renewSaltIfNeeded(at: now, deadline: deadline) else { return }
     loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
   }
 
-  func send(_ outbox: inout Outbox) {
+  func send(_ outbox: inout Outbox, wasEngineCalled: Bool) {
     // A method of the outbox would copy all of it for each datagram.
     let bytes = outbox.bytes
     for transmit in outbox.transmits {
@@ -60,7 +60,7 @@ extension EngineDriver: NodeLoopDelegate {
     for state in outbox.states { files?.write(state) }
     for result in outbox.results { publisher.results.publish(result) }
     for result in outbox.pingResults { pings.finish(result) }
-    observations.note(outbox.linkFindings, of: engine)
+    if wasEngineCalled { observations.note(outbox.linkFindings, of: engine) }
   }
 
   func resolve(_ id: DNSLookupID, host: String, port: UInt16) {
@@ -77,7 +77,8 @@ extension EngineDriver: NodeLoopDelegate {
 
   func admit(_ commands: [MessageCommand]) -> [MessageCommand] { commands }
 
-  func didStep() {
+  func didStep(wasEngineCalled: Bool) {
+    guard wasEngineCalled else { return }
     if engine.isEndingTerm { tokens.cancelJobs() }
     if engine.phase == .stopped { _ = close(reason: .shutdown) }
   }
@@ -110,10 +111,10 @@ extension EngineDriver: NodeLoopDelegate {
 
   // MARK: The timer
 
-  func prepareTimer() -> Bool {
-    guard stallRecovery == nil else { return false }
-    loop.change { node, _ in node.engine.dropVoidTimers() }
-    return true
+  func endTurn(wasEngineCalled: Bool) -> Bool {
+    if wasEngineCalled { loop.changeBesideEngine { node, _ in node.engine.dropVoidTimers() } }
+    publisher.publish([]) { ($0.security, $0.transport) = (datagrams.counters, reporter.counters) }
+    return stallRecovery == nil
   }
 
   /// Advances the engine's time, unless the process was paused. After a pause, waiting datagrams are read first.

@@ -173,8 +173,9 @@ final class EngineDriver: @unchecked Sendable {
   func withComponent<Kind: Component, Result>(
     _ type: Kind.Type, _ body: (inout Kind, inout ComponentContext) -> Result
   ) -> Result? {
-    defer { loop.carryOut() }
-    return loop.change { node, _ in node.withComponent(type, now: runtime.now, body) }
+    let now = runtime.now
+    defer { loop.carryOut(at: now) }
+    return loop.changeBesideEngine { node, _ in node.withComponent(type, now: now, body) }
   }
 
   // MARK: Methods that any thread can call
@@ -223,7 +224,7 @@ extension EngineDriver: StateWriterDelegate {
   }
 
   func componentWritten(_ version: UInt64, of name: String) {
-    loop.change { node, _ in node.written(version, of: name, now: runtime.now) }
+    loop.changeBesideEngine { node, _ in node.written(version, of: name, now: runtime.now) }
     loop.carryOut()
   }
 }

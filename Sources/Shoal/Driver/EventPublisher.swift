@@ -31,6 +31,8 @@ final class EventPublisher: Sendable {
     var jobFailures: [JobFailure] = []
     /// The revision of the member table up to which events were published.
     var membersRevision: UInt64 = 0
+    /// Whether this process is admitted, and has the list of members.
+    var hasJoined = false
     var isStopped = false
     var stopReason: MeshStopReason?
     fileprivate var readers: [WeakMailbox] = []

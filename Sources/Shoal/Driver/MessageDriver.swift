@@ -117,8 +117,8 @@ final class MessageDriver: @unchecked Sendable {
     if reporter.debug.isOn(.messages) { log(sent: intake.submissions) }
     var commands = subscription()
     commands.reserveCapacity(intake.submissions.count + intake.handled.consumed.count)
+    for (number, time) in intake.deadlines { deadlines.add(number, at: time) }
     for submission in intake.submissions {
-      if let deadline = submission.deadline { deadlines.add(submission.message.number, at: deadline) }
       if let topic = submission.topic {
         sources.noteOwn(submission.message, to: topic, by: nodeID)
         commands.append(.publish(submission.message, to: topic))
@@ -155,9 +155,11 @@ final class MessageDriver: @unchecked Sendable {
 
   /// Delivers a message from this member to itself, as if another member had sent it.
   private func loopBack(_ submission: MessageGate.Submission) -> [MessageCommand] {
-    gate.finish([
-      MessageGate.Finished(number: submission.message.number, peer: submission.peer, cost: 0, error: nil)
-    ])
+    var delivered: [MessageGate.Finished] = []
+    submission.message.forEachOutcome { number, _ in
+      delivered.append(.init(number: number, peer: submission.peer, cost: 0, error: nil))
+    }
+    gate.finish(delivered)
     let origin = MessengerEvent.Origin(peer: submission.peer, generation: 0, lane: submission.lane)
     // Replies of inline handlers follow in a later turn of the event loop, because they must not overtake messages that
     // were submitted together with this one.
@@ -179,6 +181,8 @@ final class MessageDriver: @unchecked Sendable {
     var arrivals = MessageReceiver.Arrivals()
     var finished: [MessageGate.Finished] = []
     var ended: [NodeID] = []
+    // The replies of inline handlers leave with the returned commands, rather than in another turn of the event loop.
+    let isHeld = holdsIntake && messages.contains(where: \.isRequest) && gate.holdIntake()
     for event in publications { take(event, &arrivals) }
     for event in messages {
       switch event {
@@ -218,13 +222,8 @@ final class MessageDriver: @unchecked Sendable {
       case .silenceEnded(let peer): member?.noteSilence(of: peer, false)
       }
     }
-    if !arrivals.isEmpty {
-      // Inline handlers answer within `receiver.take`. Their replies leave with the returned commands, rather than in
-      // another turn of the event loop.
-      let isHeld = holdsIntake && gate.holdIntake()
-      receiver.take(arrivals)
-      if isHeld { commands += self.commands(for: gate.takeHeldIntake()) }
-    }
+    if !arrivals.isEmpty { receiver.take(arrivals) }
+    if isHeld { commands += self.commands(for: gate.takeHeldIntake()) }
     if !finished.isEmpty { gate.finish(finished) }
     // The outcomes of messages come first, because they tell which requests the peer never got. `sessionEnded` then
     // fails the requests that the peer did get.
@@ -267,46 +266,68 @@ final class MessageDriver: @unchecked Sendable {
     }
   }
 
-  /// Passes replies to waiting tasks, answers internal requests, and leaves all other messages to handlers.
+  /// Passes replies to waiting tasks, answers the requests that need no task, and leaves all other messages to handlers.
   private func sort(
     _ message: Message, _ origin: MessengerEvent.Origin, _ arrivals: inout MessageReceiver.Arrivals,
     _ commands: inout [MessageCommand]
   ) {
     switch message.kind {
-    case .request where message.name == Message.pingName: answer(message, with: [], to: origin.peer)
-    case .request where message.name == Message.clockName:
-      answer(message, with: Array("\(reporter.runtime.now.wallMilliseconds)".utf8), to: origin.peer)
-    case .request where message.name == Message.membersName: answerMembers(message, to: origin.peer)
-    case .request where Self.memberRequests.contains(message.name) && member?.knows(origin.peer) == false:
-      // A client may not change keys, ban, evict or drain.
-      answer(message, with: [], to: origin.peer)
-    case .request where message.name == Message.keysName: answerKeys(message, to: origin.peer)
-    case .request where message.name == Message.trustName: answerTrust(message, to: origin.peer)
-    case .request where message.name == Message.operatorsName: answerOperators(message, to: origin.peer)
     case .send where message.name == Message.goodbyeName: commands.append(.endClient(origin.peer))
-    case .send, .request:
-      let item = MessageReceiver.Item(message: message, origin: origin)
-      if message.kind == .send || member?.serve(item) != true { arrivals.append(.message(item)) }
-      return
-    case .reply, .failure:
-      let reply: MessageGate.Reply =
-        if message.name == Message.tooLongName {
-          .failure(.replyTooLong(origin.peer))
-        } else if message.kind == .reply {
-          .success(message.payload)
-        } else {
-          .failure(
-            RequestFailure(bytes: message.payload).error(from: origin.peer, serializer: handlers.serializer))
+    case .send: return arrivals.append(.message(.init(message: message, origin: origin)))
+    case .request where MessageGate.Draft.isInternal(message.name):
+      for request in message.unpacked {
+        let item = MessageReceiver.Item(message: request, origin: origin)
+        if answer(internal: request, of: origin.peer) {
+          release(request.cost, from: origin, by: &commands)
+        } else if member?.serve(item) != true {
+          receiver.take(requests: item, after: &arrivals)
         }
-      if gate.answer(message.request, from: origin.peer, reply) { deadlines.remove(message.request) }
+      }
+      return
+    case .request: return receiver.take(requests: .init(message: message, origin: origin), after: &arrivals)
+    case .reply, .failure: take(replies: message, from: origin.peer)
     case .cancellation:
-      // The request that is to be cancelled may have arrived in the same batch, so the receiver must get it first.
-      receiver.take(arrivals)
-      arrivals = MessageReceiver.Arrivals()
+      // The request that is to be cancelled may have arrived in the same frame, so the receiver must get it first.
+      receiver.take(exchange(&arrivals, with: MessageReceiver.Arrivals()))
       receiver.cancel(message.request, from: origin.peer)
     case .publication, .spreadReport, .seriesQuery, .seriesStart, .order, .latest, .component: return
     }
     release(message.cost, from: origin, by: &commands)
+  }
+
+  /// Resumes the tasks that wait for a reply, or for the replies of a batch.
+  private func take(replies message: Message, from peer: NodeID) {
+    for place in 0..<message.count {
+      var bytes: [UInt8] = []
+      message.read(place, into: &bytes)
+      let reply: MessageGate.Reply =
+        if message.name == Message.tooLongName {
+          .failure(.replyTooLong(peer))
+        } else if message.kind == .reply {
+          .success(bytes)
+        } else {
+          .failure(RequestFailure(bytes: bytes).error(from: peer, serializer: handlers.serializer))
+        }
+      let request = message.identifiers(at: place).request
+      if gate.answer(request, from: peer, reply) { deadlines.remove(request) }
+    }
+  }
+
+  /// Answers a request that every member and client understands. Returns false for other requests.
+  private func answer(internal request: Message, of asker: NodeID) -> Bool {
+    switch request.name {
+    case Message.pingName: answer(request, with: [], to: asker)
+    case Message.clockName: answer(request, with: Array("\(reporter.runtime.now.wallMilliseconds)".utf8), to: asker)
+    case Message.membersName: answerMembers(request, to: asker)
+    case let name where Self.memberRequests.contains(name) && member?.knows(asker) == false:
+      // A client may not change keys, ban, evict or drain.
+      answer(request, with: [], to: asker)
+    case Message.keysName: answerKeys(request, to: asker)
+    case Message.trustName: answerTrust(request, to: asker)
+    case Message.operatorsName: answerOperators(request, to: asker)
+    default: return false
+    }
+    return true
   }
 
   /// Answers an internal request at once, even when handlers are busy. If the outbox is full, there is no answer, and
@@ -442,5 +463,11 @@ final class MessageDriver: @unchecked Sendable {
     (loop, member, link.driver) = (nil, nil, nil)
     gate.close()
     receiver.stop()
+  }
+}
+
+extension MessengerEvent {
+  fileprivate var isRequest: Bool {
+    if case .received(let message, _) = self { message.kind == .request } else { false }
   }
 }

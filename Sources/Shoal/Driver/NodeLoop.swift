@@ -6,20 +6,23 @@ import Synchronization
 /// What a member and a client do differently while their `NodeLoop` runs. Confined to the event loop.
 protocol NodeLoopDelegate: LoopTimerOwner {
   /// Called before the state machine gets input.
-  func willStep(at now: Now)
+  ///
+  /// - Parameter deadline: when the timer is due.
+  func willStep(at now: Now, deadline: Instant?)
   /// Carries out the output that comes before writes to streams, such as datagrams. Must not change the outbox, which
   /// is `inout` only to spare a copy.
-  func send(_ outbox: inout Outbox)
+  func send(_ outbox: inout Outbox, wasEngineCalled: Bool)
   /// Looks up the addresses of a seed, and passes them to the engine.
   func resolve(_ id: DNSLookupID, host: String, port: UInt16)
-  /// Publishes and logs what the engine has found out. Called after each round of output, mostly with nothing.
+  /// Publishes and logs what the engine has found out. Called after each round of output in which the engine may have
+  /// changed or warnings have come up, mostly with nothing.
   func report(_ events: [EngineEvent], _ warnings: [OperatorWarning], addressQuery: Endpoint?)
   /// Returns the commands about messages that are meant for the state machine.
   func admit(_ commands: [MessageCommand]) -> [MessageCommand]
   /// Called at the end of each round of output.
-  func didStep()
-  /// Called before the timer is set. Returns false to leave the timer as it is.
-  func prepareTimer() -> Bool
+  func didStep(wasEngineCalled: Bool)
+  /// Called after the last round of output, before the timer is set. Returns false to leave the timer as it is.
+  func endTurn(wasEngineCalled: Bool) -> Bool
 
   func cipher(for peer: NodeID) -> NoiseCipher.Function
   func distance(to peer: NodeID) -> Distance?
@@ -37,8 +40,8 @@ protocol NodeLoopDelegate: LoopTimerOwner {
 
 /// The defaults are those of a client, which sends no datagrams and probes no member.
 extension NodeLoopDelegate {
-  func willStep(at now: Now) {}
-  func prepareTimer() -> Bool { true }
+  func willStep(at now: Now, deadline: Instant?) {}
+  func endTurn(wasEngineCalled: Bool) -> Bool { true }
   /// Returns the cipher that every member supports.
   func cipher(for peer: NodeID) -> NoiseCipher.Function { .chaChaPoly }
   func distance(to peer: NodeID) -> Distance? { nil }
@@ -57,6 +60,8 @@ extension NodeLoopDelegate {
 /// ```
 /// frames, commands, timer ─▶ step ─▶ Node ─▶ outbox ─▶ carry out ─▶ connections, messages, owner ─▶ set the timer
 /// ```
+/// A round of output looks at membership only if the engine was called.
+///
 /// All methods except `read` run on that event loop. The `Node` changes under a lock, which is never held while
 /// waiting.
 final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @unchecked Sendable {
@@ -77,6 +82,8 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   private var isRunning = false
   /// True while output waits for the end of the event loop's reads.
   private var isGathering = false
+  /// Whether `change` was called since the last round of output.
+  private var mayHaveCalledEngine = true
   private var closed: EventLoopFuture<Void>?
   /// The tasks that watch this process's identity.
   private var watchers: [Task<Void, Never>] = []
@@ -163,6 +170,13 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   /// Changes the `Node`. Its output waits for `carryOut()`.
   @discardableResult
   func change<Result>(_ body: (inout Node<Membership>, inout Outbox) -> Result) -> Result {
+    mayHaveCalledEngine = true
+    return changeBesideEngine(body)
+  }
+
+  /// Changes the `Node` like `change`, but `body` must not change what its `engine` reports.
+  @discardableResult
+  func changeBesideEngine<Result>(_ body: (inout Node<Membership>, inout Outbox) -> Result) -> Result {
     lock.withLock { _ in body(&node, &outbox) }
   }
 
@@ -174,44 +188,72 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
       return reporter.eventLoop.execute { self.step(deferred.value) }
     }
     let now = reporter.runtime.now
-    owner.willStep(at: now)
+    owner.willStep(at: now, deadline: deadline)
     change { body(&$0, now, &$1) }
-    carryOut()
+    carryOut(at: now)
   }
 
   /// Carries out all output of the `Node`, and what follows from it: sends, dials, writes, closes and publishes.
-  func carryOut() {
+  ///
+  /// - Parameter now: the time, if the caller has just read it.
+  #if compiler(>=6.3)
+  @specialized(where Membership == Engine)
+  #endif
+  func carryOut(at now: Now? = nil) {
     guard !isRunning else { return }
-    for _ in 0..<Self.roundLimit {
-      guard let owner, carryOutOnce(for: owner) else { return schedule() }
+    var (now, wasEngineCalled, hasMore) = (now, false, true)
+    for _ in 0..<Self.roundLimit where hasMore {
+      guard let owner else { return }
+      let round = carryOutOnce(for: owner, at: now.take() ?? reporter.runtime.now)
+      (wasEngineCalled, hasMore) = (wasEngineCalled || round.wasEngineCalled, round.hasMore)
     }
-    schedule()
+    if owner?.endTurn(wasEngineCalled: wasEngineCalled) == true { schedule() }
     // The remaining output is carried out later, so that other work on the event loop runs first.
-    reporter.eventLoop.execute { self.carryOut() }
+    if hasMore { reporter.eventLoop.execute { self.carryOut() } }
   }
 
-  /// Carries out the output that the `Node` has now. Returns whether more has come up.
-  private func carryOutOnce(for owner: any NodeLoopDelegate) -> Bool {
+  /// Carries out the output that the `Node` has now. `hasMore` tells whether further output has come up.
+  private func carryOutOnce(for owner: any NodeLoopDelegate, at now: Now) -> (wasEngineCalled: Bool, hasMore: Bool) {
     isRunning = true
-    change { $0.settle(now: reporter.runtime.now, into: &$1) }
-    owner.send(&outbox)
+    let wasEngineCalled = changeBesideEngine { node, outbox in
+      node.settle(now: now, into: &outbox)
+      return node.takeEngineCall() || mayHaveCalledEngine
+    }
+    mayHaveCalledEngine = false
+    owner.send(&outbox, wasEngineCalled: wasEngineCalled)
     let written = performStreamActions(for: owner)
-    let (events, arrivals, publications) = (outbox.events, outbox.messages, outbox.publications)
-    let (warnings, addressQuery) = (outbox.warnings, outbox.addressQuery)
-    outbox.removeAll()
-    let writable = connections.flush(written)
+    var output = Output(taking: &outbox)
+    let writable = written.isEmpty ? [] : connections.flush(written)
     isRunning = false
-    owner.report(events, warnings, addressQuery: addressQuery)
-    let commands = arrivals.isEmpty && publications.isEmpty ? [] : owner.admit(messages.take(arrivals, publications))
-    if !writable.isEmpty || !commands.isEmpty {
-      change { node, outbox in
+    if wasEngineCalled || !output.events.isEmpty || !output.warnings.isEmpty {
+      owner.report(output.events, output.warnings, addressQuery: output.addressQuery)
+    }
+    let hasArrivals = !output.messages.isEmpty || !output.publications.isEmpty
+    let commands = hasArrivals ? owner.admit(messages.take(output.messages, output.publications)) : []
+    if hasArrivals || !writable.isEmpty {
+      changeBesideEngine { node, outbox in
+        outbox.reuse(exchange(&output.messages, with: []))
         for (id, isWritable) in writable { node.streamWritable(id, isWritable) }
-        let now = reporter.runtime.now
         for command in commands { node.perform(command, now: now, into: &outbox) }
       }
     }
-    owner.didStep()
-    return change { $0.hasMore(in: &$1) }
+    owner.didStep(wasEngineCalled: wasEngineCalled)
+    return (wasEngineCalled, changeBesideEngine { $0.hasMore(in: &$1) })
+  }
+
+  /// The output that is passed on after the outbox is emptied. Its receivers may then call the `Node`.
+  private struct Output {
+    let events: [EngineEvent]
+    let warnings: [OperatorWarning]
+    let addressQuery: Endpoint?
+    var messages: [MessengerEvent]
+    let publications: [PubSubEvent]
+
+    init(taking outbox: inout Outbox) {
+      (events, warnings, addressQuery) = (outbox.events, outbox.warnings, outbox.addressQuery)
+      (messages, publications) = (outbox.messages, outbox.publications)
+      outbox.removeAll()
+    }
   }
 
   /// Dials, writes to and closes connections, as the engine asks. Returns those that were written to.
@@ -246,7 +288,6 @@ final class NodeLoop<Membership: NodeEngine & SendableMetatype & ~Copyable>: @un
   }
 
   private func schedule() {
-    guard owner?.prepareTimer() == true else { return }
     if let next = Instant.earlier(node.nextDeadline, messages.nextDeadline) { setTimer(next) } else { deadline = nil }
   }
 }
@@ -271,6 +312,9 @@ extension NodeLoop: ConnectionEventDelegate, MessageDriverHost where Membership:
     connections.dismissUntrusted()
   }
 
+  #if compiler(>=6.3)
+  @specialized(where Membership == Engine)
+  #endif
   func streamReceived(_ id: StreamID, frame: RawSpan) {
     guard let owner else { return }
     guard !isRunning else {
@@ -278,12 +322,15 @@ extension NodeLoop: ConnectionEventDelegate, MessageDriverHost where Membership:
       return step { node, now, outbox in node.streamReceived(id, frame: frame.rawSpan, now: now, into: &outbox) }
     }
     let now = reporter.runtime.now
-    owner.willStep(at: now)
-    change { $0.streamReceived(id, frame: frame, now: now, into: &$1) }
+    owner.willStep(at: now, deadline: deadline)
+    changeBesideEngine { $0.streamReceived(id, frame: frame, now: now, into: &$1) }
   }
 
   /// With several peers, the output waits until the event loop has read all their connections. Messages to one peer
   /// then share a system call.
+  #if compiler(>=6.3)
+  @specialized(where Membership == Engine)
+  #endif
   func streamsRead() {
     if node.messenger.connectionCount > 1 { carryOutSoon() } else { carryOut() }
   }
@@ -311,9 +358,16 @@ extension NodeLoop: ConnectionEventDelegate, MessageDriverHost where Membership:
     step { node, now, outbox in node.streamClosed(id, failure: failure, now: now, into: &outbox) }
   }
 
+  #if compiler(>=6.3)
+  @specialized(where Membership == Engine)
+  #endif
   func perform(_ commands: [MessageCommand]) {
-    guard let commands = owner?.admit(commands) else { return }
-    step { node, now, outbox in for command in commands { node.perform(command, now: now, into: &outbox) } }
+    guard let owner else { return }
+    guard !isRunning else { return reporter.eventLoop.execute { self.perform(commands) } }
+    let (admitted, now) = (owner.admit(commands), reporter.runtime.now)
+    owner.willStep(at: now, deadline: deadline)
+    changeBesideEngine { node, outbox in for command in admitted { node.perform(command, now: now, into: &outbox) } }
+    carryOut(at: now)
   }
 
   func giveUp(publication: UInt64) -> (progress: BroadcastProgress, isTakenBack: Bool)? {

@@ -75,6 +75,9 @@ public final class Mesh: MessageSender {
     guard !publisher.read({ $0.isStopped }) else { return .stopped }
     return driver.read { $0.phase == .admitted && $0.isFetchingMembers ? .joining : $0.phase }
   }
+  /// Whether `phase` was `.admitted` at the engine's latest step; a shutdown does not reset it. Unlike `phase`, this never
+  /// waits for the event loop.
+  package var hasJoined: Bool { publisher.read { $0.hasJoined } }
   /// Why the latest attempt to join failed, in a sentence; nil once this process is a member, and before the first
   /// failure.
   public var joinFailure: String? { publisher.read { $0.joinFailures.last }?.explanation }
@@ -255,7 +258,7 @@ public final class Mesh: MessageSender {
     try? await driver.eventLoop.submit { [driver] in
       // Calls that arrive together share one step, and so their messages and writes.
       defer { driver.loop.carryOutSoon() }
-      return driver.loop.change { node, _ in node.withComponent(type, now: driver.runtime.now, body) }
+      return driver.loop.changeBesideEngine { node, _ in node.withComponent(type, now: driver.runtime.now, body) }
     }.get()
   }
 

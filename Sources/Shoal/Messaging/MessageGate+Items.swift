@@ -7,8 +7,6 @@ extension MessageGate {
     let peer: NodeID
     let lane: MessageLane
     let isPressing: Bool
-    /// The time at which the sender of a request, or a publisher, stops waiting.
-    var deadline: Instant?
     /// The topic of a publication, whose `peer` is `.unknown`; nil for other messages.
     var topic: Topic?
   }
@@ -16,6 +14,8 @@ extension MessageGate {
   /// Messages that tasks have submitted, and reports of handled messages. The event loop takes them over in one step.
   struct Intake {
     var submissions: [Submission] = []
+    /// The times at which the senders of requests, and publishers, stop waiting.
+    var deadlines: [(number: UInt64, time: Instant)] = []
     var handled = Handled()
     /// Numbers of publications whose publishers no longer wait.
     var abandoned: [UInt64] = []

@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// Accepting a message takes one lock, and no switch of threads. The event loop wakes up once for all messages that
 /// gather meanwhile. The gate also enforces the limits of the outbox: a message counts from its acceptance until its
-/// outcome. Small one-way messages that follow a message to their peer are packed into batches.
+/// outcome. Successive small messages with the same peer, kind, name and timeout are packed into batches.
 final class MessageGate: Sendable {
   typealias Reply = Result<[UInt8], MessageError>
 
@@ -48,12 +48,43 @@ final class MessageGate: Sendable {
     /// Tasks that wait until the outbox is empty.
     var flushers: [UInt64: CheckedContinuation<Void, Never>] = [:]
     var receipts: [UInt64: CheckedContinuation<MessageError?, Never>] = [:]
-    var requests: [UInt64: PendingRequest] = [:]
+    var requests: [SerialNumber: PendingRequest] = [:]
     var publications: [UInt64: PendingPublication] = [:]
     var unhandled: UInt64 = 0
     /// Packs the messages that follow the latest submission, which goes to `route`.
     var packer = MessagePacker()
     var route = (peer: NodeID.unknown, lane: MessageLane.messages)
+
+    /// Adds a message to the intake, and takes its room in the outbox.
+    ///
+    /// - Parameter drawn: the number of a message that is traced, or that a task waits for; nil to draw one.
+    mutating func accept(_ draft: Draft, number drawn: UInt64?, timeout: Duration?, deadline: Instant?) {
+      let cost = ChunkLimits.cost(of: draft.payload.count)
+      waiting[draft.peer, default: 0] += cost
+      waitingInAll += cost
+      let number = drawn ?? nextNumber
+      if drawn == nil { nextNumber += 2 }
+      if let deadline { intake.deadlines.append((number, deadline)) }
+      let correlation = draft.correlation ?? CorrelationID(high: random.next(), low: random.next())
+      let milliseconds = timeout.map { UInt32(clamping: Nanoseconds($0) / 1_000_000) } ?? 0
+      // Only requests have outcomes of their own within a batch.
+      let mayBePacked = draft.topic == nil && draft.context.isEmpty && (drawn == nil || draft.kind == .request)
+      if mayBePacked, !draft.isPressing, route == (draft.peer, draft.lane),
+        packer.accepts(draft.kind, name: draft.name, timeoutMilliseconds: milliseconds, bytes: draft.payload.count)
+      {
+        if packer.isFull { finishBatch() }
+        return packer.append(draft.payload, number: number, correlation: correlation, request: draft.request)
+      }
+      let message = Message(
+        draft.kind, number: number, correlation: correlation, request: draft.request, timeoutMilliseconds: milliseconds,
+        name: draft.name, context: draft.context, payload: draft.payload)
+      finishBatch()
+      packer.follow(mayBePacked ? message : nil)
+      route = (draft.peer, draft.lane)
+      intake.submissions.append(
+        Submission(
+          message: message, peer: draft.peer, lane: draft.lane, isPressing: draft.isPressing, topic: draft.topic))
+    }
 
     /// Submits the packed messages.
     mutating func finishBatch() {
@@ -103,7 +134,7 @@ final class MessageGate: Sendable {
   func pack(_ payload: [UInt8], to peer: NodeID, lane: MessageLane, name: String, correlation: CorrelationID?) -> Bool {
     let cost = payload.count + ChunkLimits.overhead
     return state.withLock { state in
-      guard state.route == (peer, lane), state.packer.accepts(name: name, bytes: payload.count),
+      guard state.route == (peer, lane), state.packer.accepts(.send, name: name, bytes: payload.count),
         state.waitingInAll + cost <= outboxLimitInAll, let place = state.waiting.index(forKey: peer),
         state.waiting.values[place] + cost <= outboxLimit
       else { return false }
@@ -155,7 +186,7 @@ final class MessageGate: Sendable {
     let reply = await withTaskCancellationHandler {
       await withCheckedContinuation { (continuation: CheckedContinuation<Reply, Never>) in
         let error = enqueue(draft, number: number, timeout: timeout, deadline: deadline) { state in
-          state.requests[number] = PendingRequest(
+          state.requests[SerialNumber(number)] = PendingRequest(
             peer: draft.peer, timeout: timeout, correlation: draft.correlation ?? CorrelationID(high: 0, low: number),
             isInternal: Draft.isInternal(draft.name), continuation: continuation)
         }
@@ -277,25 +308,7 @@ final class MessageGate: Sendable {
         state.topics.areUsed = true
       }
       guard hasRoom(state, draft) else { return (.outboxFull(draft.peer), false) }
-      let number = number ?? draft.number
-      let cost = ChunkLimits.cost(of: draft.payload.count)
-      state.waiting[draft.peer, default: 0] += cost
-      state.waitingInAll += cost
-      let message = Message(
-        draft.kind, number: number ?? state.nextNumber,
-        correlation: draft.correlation
-          ?? CorrelationID(high: state.random.next(), low: state.random.next()), request: draft.request,
-        timeoutMilliseconds: timeout.map { UInt32(clamping: Nanoseconds($0) / 1_000_000) } ?? 0, name: draft.name,
-        context: draft.context, payload: draft.payload)
-      if number == nil { state.nextNumber += 2 }
-      state.finishBatch()
-      // A traced message has its number before it is accepted, and so has a message whose outcome is awaited.
-      state.packer.follow(number == nil && draft.topic == nil ? message : nil)
-      state.route = (draft.peer, draft.lane)
-      state.intake.submissions.append(
-        Submission(
-          message: message, peer: draft.peer, lane: draft.lane, isPressing: draft.isPressing, deadline: deadline,
-          topic: draft.topic))
+      state.accept(draft, number: number ?? draft.number, timeout: timeout, deadline: deadline)
       accepted(&state)
       defer { state.isScheduled = true }
       return (nil, !state.isScheduled)
@@ -387,11 +400,11 @@ final class MessageGate: Sendable {
           receipts.append((receipt, one.error))
         }
         if let error = one.error {
-          if let request = state.requests.removeValue(forKey: one.number) {
+          if let request = state.requests.removeValue(forKey: SerialNumber(one.number)) {
             failedRequests.append((request.continuation, error))
           }
-        } else if !state.requests.isEmpty {
-          state.requests[one.number]?.isDelivered = true
+        } else if let place = state.requests.index(forKey: SerialNumber(one.number)) {
+          state.requests.values[place].isDelivered = true
         }
       }
       if state.waitingInAll == 0, !state.flushers.isEmpty {
@@ -425,8 +438,9 @@ final class MessageGate: Sendable {
   /// - Returns: false when no task waits for the reply, or another member was asked. The reply is ignored then.
   func answer(_ number: UInt64, from peer: NodeID, _ reply: Reply) -> Bool {
     let request = state.withLock { state -> PendingRequest? in
-      guard state.requests[number]?.peer == peer else { return nil }
-      return state.requests.removeValue(forKey: number)
+      guard let place = state.requests.index(forKey: SerialNumber(number)), state.requests.values[place].peer == peer
+      else { return nil }
+      return state.requests.remove(at: place).value
     }
     request?.continuation.resume(returning: reply)
     return request != nil
@@ -452,7 +466,7 @@ final class MessageGate: Sendable {
 
   /// Stops waiting for a reply, and tells the peer to cancel its handler.
   private func abandon(_ number: UInt64, _ error: (PendingRequest) -> MessageError) {
-    guard let request = state.withLock({ $0.requests.removeValue(forKey: number) }) else { return }
+    guard let request = state.withLock({ $0.requests.removeValue(forKey: SerialNumber(number)) }) else { return }
     request.continuation.resume(returning: .failure(error(request)))
     // If the outbox is full, the cancellation is lost. The peer's handler then runs to its end, and its reply is
     // ignored.

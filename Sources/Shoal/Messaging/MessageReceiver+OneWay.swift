@@ -7,10 +7,12 @@ extension MessageReceiver {
   func handle(
     _ item: Item, at node: (any MessageHandlerNode)?, isTraced: Bool, latest: inout HandlerRegistry.LatestHandler
   ) async {
-    let (batch, name, isBatch) = (item.message, item.message.name, item.message.isBatch)
-    var bytes = isBatch ? [] : batch.payload
+    let (batch, name) = (item.message, item.message.name)
+    var bytes: [UInt8] = []
     for place in 0..<batch.count where !handlers.isStopped {
-      let (number, correlation) = isBatch ? batch.read(place, into: &bytes) : (batch.number, batch.correlation)
+      batch.read(place, into: &bytes)
+      let identifiers = batch.identifiers(at: place)
+      let (number, correlation) = (identifiers.number, identifiers.correlation)
       let message = ReceivedMessage(
         bytes, id: MessageID(sender: item.origin.peer, number: number), name: name, correlation: correlation,
         timeout: nil, node: node)

@@ -39,7 +39,7 @@ extension MessageReceiver {
     return RequestFailure(thrown: error, serializer: handlers.serializer)
   }
 
-  static func draft(_ kind: MessageKind, to item: Item, _ bytes: [UInt8]) -> MessageGate.Draft {
+  private static func draft(_ kind: MessageKind, to item: Item, _ bytes: [UInt8]) -> MessageGate.Draft {
     MessageGate.Draft(
       kind: kind, peer: item.origin.peer, lane: .replies, correlation: item.message.correlation,
       request: item.message.number, payload: bytes)

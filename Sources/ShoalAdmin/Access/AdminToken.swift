@@ -49,10 +49,9 @@ package struct AdminToken: Sendable {
   /// Whether a header carries this token. Compares in constant time, so that timing does not help to guess it.
   package func matches(authorization header: String) -> Bool {
     // The name of the scheme is case-insensitive (RFC 9110 §11.1).
-    let parts = header.split(separator: " ", maxSplits: 1)
-    guard parts.count == 2, parts[0].lowercased() == "bearer" else { return false }
-    let expected = Array(text.utf8)
-    let given = Array(parts[1].drop { $0 == " " }.utf8)
+    let (scheme, header) = ("bearer ".utf8, Array(header.utf8))
+    guard header.starts(with: scheme, by: { tolower(Int32($0)) == $1 }) else { return false }
+    let (given, expected) = (header[scheme.count...].drop { $0 == UInt8(ascii: " ") }, Array(text.utf8))
     guard given.count == expected.count else { return false }
     return zip(given, expected).reduce(0 as UInt8) { $0 | ($1.0 ^ $1.1) } == 0
   }

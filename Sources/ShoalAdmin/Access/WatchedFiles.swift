@@ -16,9 +16,9 @@ final class WatchedFiles<Value: Sendable>: Sendable {
 
   /// The properties that show whether a file has changed.
   private struct Stamp: Equatable {
-    let changed: Date?
-    let size: Int?
-    let number: Int?
+    let seconds, nanoseconds: Int
+    let size: Int64
+    let number: UInt64
   }
 
   private let paths: [String]
@@ -54,9 +54,16 @@ final class WatchedFiles<Value: Sendable>: Sendable {
   }
 
   private static func stamp(_ path: String) -> Stamp? {
-    guard let found = try? FileManager.default.attributesOfItem(atPath: FilePath.target(of: path)) else { return nil }
+    // Each request looks at the token file. `FileManager` would also look up the names of its owner and group.
+    var found = stat()
+    guard unsafe stat(FilePath.expanded(path), &found) == 0 else { return nil }
+    #if canImport(Darwin)
+    let changed = found.st_mtimespec
+    #else
+    let changed = found.st_mtim
+    #endif
     return Stamp(
-      changed: found[.modificationDate] as? Date, size: found[.size] as? Int, number: found[.systemFileNumber] as? Int)
+      seconds: changed.tv_sec, nanoseconds: changed.tv_nsec, size: Int64(found.st_size), number: UInt64(found.st_ino))
   }
 }
 #endif

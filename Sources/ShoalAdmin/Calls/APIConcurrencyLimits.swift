@@ -3,7 +3,7 @@ package import Logging
 import Synchronization
 
 /// Limits the calls that one server has under way. Calls that wait have budgets of their own, so they never take the
-/// places of other calls, nor all connections.
+/// places of other calls, nor all connections. A burst of ordinary calls waits in a queue.
 package final class APIConcurrencyLimits: Sendable {
   package enum Kind: String, Sendable, CaseIterable {
     /// Calls that end within seconds.
@@ -17,6 +17,10 @@ package final class APIConcurrencyLimits: Sendable {
   /// Maximum number of open connections of a server: a quarter of the files that this process may open, from 256 to 4,096.
   package static var connectionLimit: Int { min(max(256, FileDescriptorLimit.limit / 4), 4_096) }
 
+  /// Most bytes in the requests of queued calls. Beyond it, calls are refused.
+  private static let queuedBytes = 64 << 20
+  /// Longest time for which a call stays queued. Then it is refused.
+  package static let queueTime = Duration.seconds(5)
   /// Shortest time between two warnings about refused calls.
   private static let warningInterval = Duration.seconds(60)
 
@@ -26,21 +30,37 @@ package final class APIConcurrencyLimits: Sendable {
 
   /// - Parameters:
   ///   - ordinary: maximum number of calls that do not wait.
-  ///   - connections: maximum number of open connections. Waits may take five eighths of them.
-  package init(ordinary: Int, connections: Int, logger: Logger) {
+  ///   - connections: maximum number of open connections. Waits may take five eighths of them, and the queue up to a
+  ///     quarter. A sixteenth always stays free for renewals, probes and operators.
+  package init(ordinary: Int, connections: Int, queueTime: Duration = queueTime, logger: Logger) {
+    let callers = min(connections / 4, connections * 5 / 16 - ordinary)
+    let queue = ConcurrencyLimiter.QueueLimits(callers: callers, bytes: Self.queuedBytes, wait: queueTime)
     limiters = [
-      .ordinary: ConcurrencyLimiter(limit: ordinary), .waiting: ConcurrencyLimiter(limit: connections / 2),
+      .ordinary: ConcurrencyLimiter(limit: ordinary, queue: queue),
+      .waiting: ConcurrencyLimiter(limit: connections / 2),
       .watching: ConcurrencyLimiter(limit: connections / 8),
     ]
     self.logger = logger
   }
 
+  /// The number of calls that wait in the queue.
+  package var queuedCount: Int { limiters[.ordinary]?.waitingCount ?? 0 }
+
   /// Counts a call until the returned place is deallocated. Returns nil for an operation without a budget.
   ///
-  /// - Throws: `AdminFailure` when the budget is used up.
-  package func admit(_ operation: ClientOperation) throws(AdminFailure) -> ConcurrencyLimiter.Place? {
+  /// - Parameters:
+  ///   - bytes: the length of the request, which counts while the call is queued.
+  ///   - isWanted: whether the client still waits, after the call was queued.
+  /// - Throws: `AdminFailure` when the budget is used up, and the call gets no place by waiting. `CancellationError` when
+  ///   its client has given up meanwhile.
+  package func admit(
+    _ operation: ClientOperation, bytes: @autoclosure () -> Int, isWanted: () -> Bool = { true }
+  ) async throws -> ConcurrencyLimiter.Place? {
     guard let kind = operation.rule.budget, let limiter = limiters[kind] else { return nil }
     if let place = limiter.enter() { return place }
+    let place = await limiter.enter(waitingWith: bytes())
+    guard isWanted(), !Task.isCancelled else { throw CancellationError() }
+    if let place { return place }
     let isDue = lastWarning.withLock { last in
       guard last.map({ .now - $0 >= Self.warningInterval }) ?? true else { return false }
       last = .now

@@ -1,30 +1,129 @@
 #if Tools
+import DequeModule
 import Synchronization
 
-/// Counts what a server handles at a time, such as calls or connections, and refuses more than a limit.
+/// Counts what a server handles at a time, such as calls or connections. Beyond a limit, callers wait in a queue or are
+/// refused.
 package final class ConcurrencyLimiter: Sendable {
   /// A place within the limit. It becomes free when this object is deallocated.
   package final class Place: Sendable {
-    private let crowd: ConcurrencyLimiter
+    private let limiter: ConcurrencyLimiter
 
-    fileprivate init(in crowd: ConcurrencyLimiter) { self.crowd = crowd }
+    fileprivate init(in limiter: ConcurrencyLimiter) { self.limiter = limiter }
 
-    deinit { crowd.count.withLock { $0 -= 1 } }
+    deinit { limiter.leave() }
+  }
+
+  /// The bounds of the queue. Beyond any of them, a caller is refused.
+  package struct QueueLimits: Sendable {
+    package let callers: Int
+    /// Memory that all waiting callers hold.
+    package let bytes: Int
+    package let wait: Duration
+
+    package init(callers: Int, bytes: Int, wait: Duration) {
+      (self.callers, self.bytes, self.wait) = (callers, bytes, wait)
+    }
+  }
+
+  private struct Waiter {
+    let number: UInt64
+    let bytes: Int
+    let deadline: ContinuousClock.Instant
+    /// Resumes with whether the caller has got a place.
+    let continuation: CheckedContinuation<Bool, Never>
+  }
+
+  private struct State {
+    /// The number of taken places. Callers wait only while all are taken.
+    var count = 0
+    var waiters: Deque<Waiter> = []
+    var waitingBytes = 0
+    var isTimerRunning = false
+
+    mutating func remove(at place: Int) -> Waiter {
+      waitingBytes -= waiters[place].bytes
+      return waiters.remove(at: place)
+    }
   }
 
   package let limit: Int
-  private let count = Mutex(0)
+  private let queue: QueueLimits
+  private let state = Mutex(State())
+  private let nextNumber = Atomic<UInt64>(0)
 
-  package init(limit: Int) { self.limit = limit }
+  package init(limit: Int, queue: QueueLimits = QueueLimits(callers: 0, bytes: 0, wait: .zero)) {
+    (self.limit, self.queue) = (limit, queue)
+  }
+
+  /// The number of callers that wait for a place.
+  package var waitingCount: Int { state.withLock { $0.waiters.count } }
 
   /// Takes a place. Returns nil when the limit is reached.
-  package func enter() -> Place? {
-    let isFree = count.withLock { count in
-      guard count < limit else { return false }
-      count += 1
-      return true
+  package func enter() -> Place? { state.withLock { takePlace(in: &$0) } ? Place(in: self) : nil }
+
+  /// Waits for a place, behind earlier callers. Returns nil beyond the bounds of the queue, and in a cancelled task.
+  ///
+  /// - Parameter bytes: the memory that the caller holds meanwhile.
+  package func enter(waitingWith bytes: Int) async -> Place? {
+    let number = nextNumber.add(1, ordering: .relaxed).newValue
+    let hasPlace = await withTaskCancellationHandler {
+      await withCheckedContinuation { continuation in
+        append(Waiter(number: number, bytes: bytes, deadline: .now + queue.wait, continuation: continuation))
+      }
+    } onCancel: {
+      let waiter = state.withLock { state in
+        state.waiters.firstIndex { $0.number == number }.map { state.remove(at: $0) }
+      }
+      waiter?.continuation.resume(returning: false)
     }
-    return isFree ? Place(in: self) : nil
+    return hasPlace ? Place(in: self) : nil
+  }
+
+  private func takePlace(in state: inout State) -> Bool {
+    guard state.count < limit else { return false }
+    state.count += 1
+    return true
+  }
+
+  private func append(_ waiter: Waiter) {
+    var needsTimer = false
+    let hasPlace = state.withLock { state -> Bool? in
+      guard !takePlace(in: &state) else { return true }
+      guard !Task.isCancelled, state.waiters.count < queue.callers, waiter.bytes <= queue.bytes - state.waitingBytes
+      else { return false }
+      state.waiters.append(waiter)
+      state.waitingBytes += waiter.bytes
+      needsTimer = !exchange(&state.isTimerRunning, with: true)
+      return nil
+    }
+    if let hasPlace { waiter.continuation.resume(returning: hasPlace) }
+    if needsTimer { Task.detached { await self.refuseLateWaiters() } }
+  }
+
+  /// Passes a place on to the first waiting caller, or frees it.
+  private func leave() {
+    let next = state.withLock { state -> Waiter? in
+      guard state.waiters.isEmpty else { return state.remove(at: 0) }
+      state.count -= 1
+      return nil
+    }
+    next?.continuation.resume(returning: true)
+  }
+
+  /// Refuses each caller at its deadline, until the queue is empty.
+  private func refuseLateWaiters() async {
+    while true {
+      let (late, next) = state.withLock { state in
+        var late: [Waiter] = []
+        while let first = state.waiters.first, first.deadline <= .now { late.append(state.remove(at: 0)) }
+        state.isTimerRunning = !state.waiters.isEmpty
+        return (late, state.waiters.first?.deadline)
+      }
+      for waiter in late { waiter.continuation.resume(returning: false) }
+      guard let next else { return }
+      try? await Task.sleep(until: next)
+    }
   }
 }
 #endif

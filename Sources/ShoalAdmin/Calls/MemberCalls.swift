@@ -16,7 +16,7 @@ extension Mesh {
 
   /// Throws while the process has not joined its cluster: without this, the cluster would look empty.
   func requireJoined() throws(AdminFailure) {
-    guard phase == .idle || phase == .joining else { return }
+    guard !hasJoined, [.idle, .joining].contains(phase) else { return }
     let reason = joinFailure ?? "no seed has answered so far"
     throw AdminFailure(
       .unavailable, "\(myself.name) has not joined its cluster yet: \(reason). It keeps retrying.", isNotJoined: true)

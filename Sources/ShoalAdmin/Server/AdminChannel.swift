@@ -3,6 +3,7 @@ import HummingbirdCore
 import Logging
 import NIOCore
 import NIOSSL
+import Shoal
 
 /// A connection to the HTTP API: HTTP, over TLS where the server has a certificate.
 struct AdminChannel: ServerChildChannel {
@@ -24,8 +25,13 @@ struct AdminChannel: ServerChildChannel {
     }
   }
 
+  /// Answers requests on the connection's own thread. Switching threads would cost more than most requests do.
   func handle(value: Value, logger: Logger) async {
-    await ClientConnection.$current.withValue(value.connection) { await http.handle(value: value.http, logger: logger) }
+    await withTaskExecutorPreference(LoopExecutor(value.channel.eventLoop, afterwards: nil)) {
+      await ClientConnection.$current.withValue(value.connection) {
+        await http.handle(value: value.http, logger: logger)
+      }
+    }
   }
 }
 #endif

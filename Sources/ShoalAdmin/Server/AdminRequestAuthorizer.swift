@@ -91,6 +91,8 @@ package struct AdminRequestAuthorizer: Sendable {
   /// Whether a `Host` header names this machine by a loopback address. The header is an address without or with a port;
   /// an IPv6 literal has brackets.
   private static func isLoopback(hostHeader: String) -> Bool {
+    let usual = "127.0.0.1:".utf8
+    if hostHeader.utf8.starts(with: usual) { return UInt16(Substring(hostHeader.utf8.dropFirst(usual.count))) != nil }
     var host = hostHeader[...]
     if host.first == "[" {
       guard let end = host.firstIndex(of: "]") else { return false }

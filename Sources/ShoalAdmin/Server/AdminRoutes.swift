@@ -89,7 +89,7 @@ enum AdminRoutes {
 
   /// A route as the manual writes it. A key may contain slashes, so the router has `**` for it.
   static func route(_ path: String) -> String {
-    path.utf8.last == UInt8(ascii: "*") ? path.dropLast(2) + "{key}" : path
+    path.utf8.last == UInt8(ascii: "*") ? String(path.utf8.dropLast(2)).map { $0 + "{key}" } ?? path : path
   }
 
   /// Reads the key at the end of a path.
@@ -99,7 +99,7 @@ enum AdminRoutes {
     guard parts.count == 1 || !request.uri.path.contains("//") && !request.uri.path.hasSuffix("/") else {
       throw AdminFailure(.invalid, "The path has an empty part; write a key's first, last or doubled slash as %2F.")
     }
-    return try decoded(parts.joined(separator: "/"))
+    return try decoded(parts.count == 1 ? String(parts[0]) : parts.joined(separator: "/"))
   }
 
   static func name(in context: BasicRequestContext) throws -> String { try text("name", in: context) }

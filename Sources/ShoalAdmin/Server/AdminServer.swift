@@ -52,7 +52,7 @@ public final class AdminServer: Service {
     }
   }
 
-  /// Maximum number of requests at a time that have the ordinary budget. Further ones are refused with 503.
+  /// Maximum number of requests at a time that have the ordinary budget. Further ones are queued.
   static let requestLimit = 64
 
   /// The address of the server, with the port that the system chose if 0 was asked for.
@@ -132,7 +132,7 @@ public final class AdminServer: Service {
       guard request.uri.path == "/metrics", let mesh = present?.calls.mesh else {
         return try await respond(to: request, context: context)
       }
-      let metrics = MonitoringRoutes.metrics(of: mesh, tls: tls)
+      let metrics = try await RequestGate.aside { [tls] in MonitoringRoutes.metrics(of: mesh, tls: tls) }
       return request.method == .head ? Response(status: .ok, headers: metrics.headers) : metrics
     }
   }

@@ -56,6 +56,9 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
     }
   }
 
+  /// Whether the client has closed its connection.
+  var isClosed: Bool { state.withLock { $0.isClosed } }
+
   /// Sets the function that is called when the client closes its connection, or at once if it has done so.
   func onClose(_ cancel: (@Sendable () -> Void)?) {
     let isClosed = state.withLock { state in

@@ -18,6 +18,9 @@ final class HTTPListener: Sendable {
   /// How long `stop` waits for connections that are still on the network, before it closes the port.
   private static let arrivalTime = Duration.milliseconds(100)
 
+  /// The threads that serve HTTP. They run no member, so a burst of requests delays no probe.
+  private static let loops = MultiThreadedEventLoopGroup(numberOfThreads: min(max(1, System.coreCount / 2), 4))
+
   /// Whether the listener is stopping: it holds answers back until the port is closed.
   private final class Closing: Sendable {
     let isSet = Atomic(false)
@@ -57,7 +60,7 @@ final class HTTPListener: Sendable {
         address: .hostname(address.host, port: Int(address.port)), backlog: connectionLimit,
         availableConnectionsDelegate: .maximum(connectionLimit, logger: logger)),
       onServerRunning: { bound.yield(UInt16(clamping: $0.localAddress?.port ?? 0)) },
-      eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
+      eventLoopGroup: Self.loops,
       logger: logger)
     let running = Task {
       do {

@@ -114,6 +114,10 @@ struct QueryParameters {
 
 extension StringProtocol {
   /// Like `removingPercentEncoding`, which drops a U+FEFF at the start as a byte order mark.
-  var percentDecoded: String? { "/\(self)".removingPercentEncoding.map { String($0.unicodeScalars.dropFirst()) } }
+  var percentDecoded: String? {
+    let text = String(self)
+    guard text.utf8.contains(UInt8(ascii: "%")) else { return text }
+    return "/\(text)".removingPercentEncoding.map { String($0.unicodeScalars.dropFirst()) }
+  }
 }
 #endif

@@ -11,14 +11,18 @@ struct RequestGate: RouterMiddleware {
   let budgets: APIConcurrencyLimits
   let meters: CallMeters
 
+  private static let forwardedHost = HTTPField.Name("X-Forwarded-Host")!
+  /// Longest answer that a connection buffers without waiting for its client, in bytes.
+  private static let bufferedBytes = 65_536
+
   func handle(
     _ request: Request, context: BasicRequestContext,
     next: @concurrent (Request, BasicRequestContext) async throws -> Response
   ) async throws -> Response {
     // The operation depends on the route, not on how the path was written.
     let route = AdminRoutes.route(context.endpointPath ?? "NotFound")
-    if MonitoringRoutes.open.contains(route) { return try await next(request, context) }
-    let names = (request.uri.query ?? "").split(separator: "&").map { String($0.prefix { $0 != "=" }) }
+    if MonitoringRoutes.open.contains(route) { return try await Self.aside { try await next(request, context) } }
+    let names = request.uri.query?.split(separator: "&").map { String($0.prefix { $0 != "=" }) } ?? []
     let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
     let start = meters.now
     func count(status: Int) {
@@ -46,18 +50,20 @@ struct RequestGate: RouterMiddleware {
     let facts = AdminRequestAuthorizer.Request(
       role: operation.rule.role, subject: try subject(of: route, in: context), host: host(of: request),
       origin: request.headers[.origin],
-      forwardedHost: HTTPField.Name("X-Forwarded-Host").flatMap { request.headers[$0] },
+      forwardedHost: request.headers[Self.forwardedHost],
       authorization: request.headers[.authorization])
     if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
+    let connection = ClientConnection.current
     let place: ConcurrencyLimiter.Place?
-    do { place = try budgets.admit(operation) } catch {
+    do {
+      place = try await budgets.admit(operation, bytes: Self.length(of: request)) { connection?.isClosed != true }
+    } catch let error as AdminFailure {
       // Refused clients give their connections back, so that these are free for renewals and for operators.
       var refusal = try AdminErrors.answer(error)
       refusal.headers[.retryAfter] = "1"
       refusal.headers[.connection] = "close"
       return refusal
     }
-    let connection = ClientConnection.current
     /// Closes the connection when its token no longer allows the request.
     @Sendable func watchToken() -> Task<Void, Never> {
       Task {
@@ -68,14 +74,29 @@ struct RequestGate: RouterMiddleware {
     }
     let watch = operation.waits ? watchToken() : nil
     defer { watch?.cancel() }
-    var response = try await next(request, context)
+    let isBrief = [.getEntry, .setEntry, .removeEntry].contains(operation) || route == "/v1/pick"
+    var response = try await isBrief ? next(request, context) : Self.aside { try await next(request, context) }
+    guard response.body.contentLength ?? .max > Self.bufferedBytes else {
+      return withExtendedLifetime(place) { response }
+    }
     // The request keeps its place until its answer is written.
     response.body = ResponseBody(contentLength: response.body.contentLength) { [body = response.body] writer in
       let watch = body.contentLength == nil ? watchToken() : nil
       defer { withExtendedLifetime(place) { watch?.cancel() } }
-      try await body.write(writer)
+      try await Self.aside { try await body.write(writer) }
     }
     return response
+  }
+
+  /// Runs work that may take long on Swift's shared threads, so that the connection's thread serves other clients.
+  static func aside<Result: Sendable>(_ work: @concurrent () async throws -> Result) async throws -> Result {
+    try await withTaskExecutorPreference(globalConcurrentExecutor, operation: work)
+  }
+
+  /// The length of a request's body; for a body in chunks, that of the longest value.
+  private static func length(of request: Request) -> Int {
+    request.headers[.contentLength].flatMap { Int($0) }
+      ?? (request.headers[.transferEncoding] == nil ? 0 : ByteStore.valueLimit)
   }
 
   private func subject(of route: String, in context: BasicRequestContext) throws -> TokenPermissions.Subject {

@@ -1,7 +1,8 @@
-/// A batch is a `Message` that stands for successive small one-way messages of one kind and name.
+/// A batch is a `Message` that stands for successive small messages of one kind, name and timeout.
 ///
 /// Batches exist only in memory. The wire has the single messages, so the peer needs no knowledge of them. Each queue
-/// between a task and the network then pays once for a batch, and all its messages share one outcome event.
+/// between a task and the network then pays once for a batch. Its messages share one outcome event, unless they are
+/// requests.
 ///
 /// The payload of a batch holds each message as it follows the sequence number in a first chunk.
 extension Message {
@@ -20,9 +21,10 @@ extension Message {
   /// The number of messages in a batch; 1 for a single message.
   package var count: Int { max(1, marks.count) }
 
-  /// Whether the messages after this one may form a batch with its kind and name.
+  /// Whether the messages after this one may form a batch with its kind, name and timeout.
   package var mayLeadBatch: Bool {
-    (kind == .send || kind == .component) && !isBatch && payload.count <= Self.batchedLimit && context.isEmpty
+    (kind == .send || kind == .component || kind == .request || kind == .reply) && !isBatch
+      && payload.count <= Self.batchedLimit && context.isEmpty
   }
 
   /// The messages of a batch, or the single message. Allocates for each message.
@@ -30,17 +32,52 @@ extension Message {
     guard isBatch else { return [self] }
     return marks.indices.map { place in
       var payload: [UInt8] = []
-      let (number, correlation) = read(place, into: &payload)
-      return Message(kind, number: number, correlation: correlation, name: name, payload: payload)
+      read(place, into: &payload)
+      return Message(head.following(identifiers(at: place)), payload: payload)
     }
   }
 
-  /// Reads one message of a batch. Reuses the memory of `bytes` unless another array shares it.
-  package func read(_ place: Int, into bytes: inout [UInt8]) -> (number: UInt64, correlation: CorrelationID) {
-    let (start, end) = (Int(marks[place].start), Int(marks[place].end))
-    let length = cost(of: place..<place + 1) - ChunkLimits.overhead
-    // Safe: each buffer is used only within its closure, and the copy has the length of its target.
+  /// The fields that differ between the messages of a batch, besides their payloads; see `MessageHead`.
+  package struct Identifiers {
+    package let number: UInt64
+    package let correlation: CorrelationID
+    package let request: UInt64
+  }
+
+  /// The identifiers of one message of a batch, or of the single message.
+  package func identifiers(at place: Int) -> Identifiers {
+    guard place > 0 else { return Identifiers(number: number, correlation: correlation, request: request) }
+    // Safe: the buffer is used only within the closure. Its records were written here, or checked when they arrived.
     return unsafe payload.withUnsafeBytes { records in
+      // The number follows the kind.
+      var offset = Int(marks[place].start) + 1
+      func readVarint() -> UInt64 {
+        var (value, shift, byte): (UInt64, UInt64, UInt8) = (0, 0, 0x80)
+        while byte >= 0x80 {
+          byte = unsafe records[offset]
+          (value, offset, shift) = (value | UInt64(byte & 0x7F) &<< shift, offset + 1, shift + 7)
+        }
+        return value
+      }
+      let number = readVarint()
+      let (high, low) = unsafe records.loadUnaligned(fromByteOffset: offset, as: (UInt64, UInt64).self)
+      offset += 16
+      return Identifiers(
+        number: number, correlation: CorrelationID(high: UInt64(bigEndian: high), low: UInt64(bigEndian: low)),
+        request: kind == .reply ? readVarint() : 0)
+    }
+  }
+
+  /// Reads the payload of one message of a batch, or of the single message. Reuses the memory of `bytes` unless another
+  /// array shares it.
+  package func read(_ place: Int, into bytes: inout [UInt8]) {
+    guard isBatch else {
+      bytes = payload
+      return
+    }
+    let (end, length) = (Int(marks[place].end), cost(of: place..<place + 1) - ChunkLimits.overhead)
+    // Safe: each buffer is used only within its closure, and the copy has the length of its target.
+    unsafe payload.withUnsafeBytes { records in
       let content = unsafe UnsafeRawBufferPointer(rebasing: records[end - length..<end])
       if bytes.count == length {
         unsafe bytes.withUnsafeMutableBytes { unsafe $0.copyMemory(from: content) }
@@ -48,15 +85,14 @@ extension Message {
         bytes.removeAll(keepingCapacity: true)
         unsafe bytes.append(contentsOf: content)
       }
-      // The records were written here, or checked when they were received. The number follows the kind.
-      var (number, offset, shift, byte): (UInt64, Int, UInt64, UInt8) = (0, start + 1, 0, 0x80)
-      while byte >= 0x80 {
-        byte = unsafe records[offset]
-        (number, offset, shift) = (number | UInt64(byte & 0x7F) &<< shift, offset + 1, shift + 7)
-      }
-      let (high, low) = unsafe records.loadUnaligned(fromByteOffset: offset, as: (UInt64, UInt64).self)
-      return (number, CorrelationID(high: UInt64(bigEndian: high), low: UInt64(bigEndian: low)))
     }
+  }
+
+  /// Passes the number and the cost of each outcome event that this message gets. A task waits for each request of a
+  /// batch, so each has its own.
+  package func forEachOutcome(_ body: (_ number: UInt64, _ cost: Int) -> Void) {
+    guard isBatch, kind == .request else { return body(number, cost) }
+    for place in marks.indices { body(identifiers(at: place).number, cost(of: place..<place + 1)) }
   }
 
   /// Bytes that some messages of a batch count against memory limits.
@@ -67,7 +103,8 @@ extension Message {
 
   /// Reads the records at the start of `records` that continue a received message, as a batch.
   ///
-  /// Stops at the first record that differs in tag, kind or name, or breaks a rule. The caller reads that record as usual.
+  /// Stops at the first record that differs in tag, kind, name or timeout, or breaks a rule. The caller reads that
+  /// record as usual.
   ///
   /// - Parameters:
   ///   - sequence: the number that the first record must have.
@@ -76,7 +113,7 @@ extension Message {
   func followers(in records: RawSpan, tag: UInt8, from sequence: UInt64, credit: Int) -> Message? {
     var reader = ByteReader(records)
     var (marks, cost, name) = ([Mark](), 0, name)
-    var first: (number: UInt64, correlation: CorrelationID)?
+    var first: Identifiers?
     // Safe: the name's bytes are only read, and only within the closure.
     name.withUTF8 { name in
       do throws(WireError) {
@@ -86,17 +123,21 @@ extension Message {
           guard try reader.readUInt8() == kind.rawValue else { return }
           let number = try reader.readVarint()
           let correlation = CorrelationID(high: try reader.readUInt64(), low: try reader.readUInt64())
-          let text = try reader.readSpan(try reader.readLength())
-          guard unsafe text.withUnsafeBytes({ unsafe $0.hasSameBytes(as: UnsafeRawBufferPointer(name)) }) else {
-            return
+          let request = kind == .reply ? try reader.readVarint() : 0
+          if kind != .reply {
+            let text = try reader.readSpan(try reader.readLength())
+            guard unsafe text.withUnsafeBytes({ unsafe $0.hasSameBytes(as: UnsafeRawBufferPointer(name)) }) else {
+              return
+            }
           }
+          if kind == .request, try reader.readVarint() != timeoutMilliseconds { return }
           let (total, length) = (try reader.readVarint(), try reader.readLength())
           cost += length + ChunkLimits.overhead
           guard total == length, length <= Self.batchedLimit, cost <= credit else { return }
           _ = try reader.readSpan(length)
           let end = records.byteCount - reader.remaining
           if first == nil {
-            first = (number, correlation)
+            first = Identifiers(number: number, correlation: correlation, request: request)
             marks.reserveCapacity(records.byteCount / end + 1)
           }
           marks.append(Mark(start: Int32(start), end: Int32(end), cost: Int32(cost)))
@@ -106,15 +147,16 @@ extension Message {
     guard let first, let last = marks.last else { return nil }
     var payload: [UInt8] = []
     payload.write(records.extracting(first: Int(last.end)))
-    return Message(head.following(number: first.number, correlation: first.correlation), payload: payload, marks: marks)
+    return Message(head.following(first), payload: payload, marks: marks)
   }
 }
 
 extension MessageHead {
-  /// The head of a later one-way message with this kind and name.
-  func following(number: UInt64, correlation: CorrelationID) -> MessageHead {
+  /// The head of a later message in a batch that this message leads.
+  func following(_ later: Message.Identifiers) -> MessageHead {
+    // A reply has a name only if it was dropped for its length.
     MessageHead(
-      kind: kind, number: number, correlation: correlation, request: 0, timeoutMilliseconds: 0, name: name,
-      context: context)
+      kind: kind, number: later.number, correlation: later.correlation, request: later.request,
+      timeoutMilliseconds: timeoutMilliseconds, name: kind == .reply ? "" : name, context: context)
   }
 }

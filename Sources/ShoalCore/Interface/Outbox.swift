@@ -115,6 +115,7 @@ package struct Outbox {
 
   /// Takes out the events that other parts of the node have to handle: see `MessengerEvent.isForNode`.
   mutating func takeForNode() -> [MessengerEvent] {
+    guard followed.messages < messages.count else { return [] }
     let new = followed.messages..<messages.count
     defer { followed.messages = messages.count }
     guard messages[new].contains(where: \.isForNode) else { return [] }
@@ -133,29 +134,38 @@ package struct Outbox {
     body(bytes.rawSpan.extracting(range))
   }
 
+  /// Takes back the memory of `messages` after they were handled.
+  package mutating func reuse(_ handled: consuming [MessengerEvent]) {
+    guard messages.capacity == 0, handled.capacity <= Self.keptCount else { return }
+    messages = consume handled
+    messages.removeAll(keepingCapacity: true)
+  }
+
   package mutating func removeAll() {
     // Frames with messages come in bursts, so keep more capacity for them.
     bytes.removeAll(keepingCapacity: bytes.capacity <= (hasMessageFrames ? Self.keptFrameBytes : Self.keptBytes))
     hasMessageFrames = false
     Self.clear(&transmits)
     Self.clear(&streamActions)
-    // Events are rare, and the driver may still hold them, so no capacity is kept.
-    events = []
     Self.clear(&handovers)
     Self.clear(&pingResults)
     Self.clear(&linkFindings)
-    warnings = []
+    // The driver may still hold these, so no capacity is kept.
+    Self.clear(&events, keeping: 0)
+    Self.clear(&warnings, keeping: 0)
+    Self.clear(&states, keeping: 0)
+    Self.clear(&results, keeping: 0)
+    Self.clear(&messages, keeping: 0)
+    Self.clear(&publications, keeping: 0)
     addressQuery = nil
-    memory = nil
-    states = []
-    results = []
-    messages = []
-    publications = []
+    if memory != nil { memory = nil }
     followed = (0, 0, 0)
   }
 
-  private static func clear<Element>(_ array: inout [Element]) {
-    array.removeAll(keepingCapacity: array.capacity <= keptCount)
+  @inline(__always)
+  private static func clear<Element>(_ array: inout [Element], keeping capacity: Int = keptCount) {
+    guard !array.isEmpty else { return }
+    if array.capacity <= capacity { array.removeAll(keepingCapacity: true) } else { array = [] }
   }
 }
 

@@ -9,6 +9,7 @@ extension PerLane<SendLane> {
   /// Fills a frame with messages of all lanes by deficit round robin (Shreedhar and Varghese 1995), until it is full or
   /// nothing more may be sent. Returns whether anything was written.
   mutating func fill(_ bytes: inout [UInt8], frameStart: Int, turn: inout LaneTurn) -> Bool {
+    guard turn.isUnfinished || contains(where: { $0.hasUnsent }) else { return false }
     // A chunk's cost covers a short head, and `byteLimit` also a long name and a trace context.
     let (start, limit) = (bytes.count, frameStart + MessagingSettings.frameBytes - MessageHead.byteLimit)
     var idleLanes = 0

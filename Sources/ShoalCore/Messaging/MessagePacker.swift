@@ -1,13 +1,14 @@
-/// Packs the small one-way messages that follow a message into a batch. Keeps its memory for the next batch.
+/// Packs the small messages that follow a message into a batch. Keeps its memory for the next batch.
 package struct MessagePacker: Sendable {
   /// Cost from which a batch is full, in bytes. A batch frees its room in the outbox only as a whole.
   private static let fullCost = 16_384
-  /// Most bytes of a message besides its name and payload.
-  private static let headBytes = 1 + 10 + 16 + 2 + 2 + 2
+  /// Most bytes of a message besides `shared` and its payload.
+  private static let headBytes = 1 + 10 + 16 + 10 + 2 + 2
 
-  /// The message whose kind and name the packed messages have; nil while no message can be packed.
+  /// The message whose kind, name and timeout the packed messages have; nil while no message can be packed.
   private var leader: MessageHead?
-  private var name: [UInt8] = []
+  /// The encoded name and timeout, which are equal in all packed messages.
+  private var shared: [UInt8] = []
   private var first: MessageHead?
   private var bytes: [UInt8] = []
   private var marks: [Message.Mark] = []
@@ -19,20 +20,26 @@ package struct MessagePacker: Sendable {
   /// Sets the message that the next ones follow. Call `take` before.
   package mutating func follow(_ message: Message?) { leader = message?.mayLeadBatch == true ? message?.head : nil }
 
-  /// Whether a message of the leader's kind can be packed.
-  package func accepts(name: String, bytes: Int) -> Bool { bytes <= Message.batchedLimit && leader?.name == name }
+  /// Whether a message can be packed.
+  package func accepts(_ kind: MessageKind, name: String, timeoutMilliseconds: UInt32 = 0, bytes: Int) -> Bool {
+    bytes <= Message.batchedLimit && leader?.kind == kind && leader?.timeoutMilliseconds == timeoutMilliseconds
+      && leader?.name == name
+  }
 
   /// Adds a message that `accepts` has allowed.
-  package mutating func append(_ payload: [UInt8], number: UInt64, correlation: CorrelationID) {
-    if marks.isEmpty {
-      first = leader?.following(number: number, correlation: correlation)
-      name.removeAll(keepingCapacity: true)
-      name.writeString(leader?.name ?? "")
+  ///
+  /// - Parameter request: for a reply, the number of its request.
+  package mutating func append(_ payload: [UInt8], number: UInt64, correlation: CorrelationID, request: UInt64 = 0) {
+    if marks.isEmpty, let leader {
+      first = leader.following(.init(number: number, correlation: correlation, request: request))
+      shared.removeAll(keepingCapacity: true)
+      if leader.kind != .reply { shared.writeString(leader.name) }
+      if leader.kind == .request { shared.writeVarint(UInt64(leader.timeoutMilliseconds)) }
     }
     let (start, cost) = (Int(marks.last?.end ?? 0), Int(marks.last?.cost ?? 0))
-    let needed = start + Self.headBytes + name.count + payload.count
+    let needed = start + Self.headBytes + shared.count + payload.count
     if bytes.count < needed { bytes += repeatElement(0, count: 2 * needed - bytes.count) }
-    let (kind, name) = (leader?.kind.rawValue ?? 0, name)
+    let (kind, shared) = (leader?.kind ?? .send, shared)
     // Safe: the buffer has room for the whole record, and is used only within the closure. Appending to an array would
     // check its capacity for each field, which costs more than the rest.
     let end = unsafe bytes.withUnsafeMutableBytes { buffer in
@@ -52,12 +59,12 @@ package struct MessagePacker: Sendable {
         }
         end += block.count
       }
-      unsafe buffer[start] = kind
+      unsafe buffer[start] = kind.rawValue
       writeVarint(number)
       unsafe buffer.storeBytes(of: correlation.high.bigEndian, toByteOffset: end, as: UInt64.self)
       unsafe buffer.storeBytes(of: correlation.low.bigEndian, toByteOffset: end + 8, as: UInt64.self)
       end += 16
-      write(name)
+      if kind == .reply { writeVarint(request) } else { write(shared) }
       writeVarint(UInt64(payload.count))
       writeVarint(UInt64(payload.count))
       write(payload)

@@ -124,7 +124,11 @@ extension Messenger {
   private func hand(
     over message: Message, _ session: PeerMessageSession, lane: MessageLane, into outbox: inout Outbox
   ) {
-    if message.kind == .reply || message.kind == .failure { session.awaitedReplies.remove(message.request) }
+    if message.kind == .reply || message.kind == .failure {
+      for place in 0..<message.count {
+        session.awaitedReplies.remove(SerialNumber(message.identifiers(at: place).request))
+      }
+    }
     let event = MessengerEvent.received(
       message, from: MessengerEvent.Origin(peer: session.peer, generation: session.generation, lane: lane))
     outbox.messages.append(event)

@@ -110,8 +110,8 @@ package struct Messenger: ~Copyable {
     if message.kind == .component { componentCost += message.cost }
     session.sending[lane].append(message, isPressing: isPressing)
     switch message.kind {
-    case .request: session.awaitedReplies.insert(message.number)
-    case .cancellation: session.awaitedReplies.remove(message.request)
+    case .request: message.forEachOutcome { number, _ in session.awaitedReplies.insert(SerialNumber(number)) }
+    case .cancellation: session.awaitedReplies.remove(SerialNumber(message.request))
     case .send, .reply, .failure, .publication, .spreadReport, .seriesQuery, .seriesStart, .order, .latest, .component:
       break
     }
@@ -350,7 +350,7 @@ package struct Messenger: ~Copyable {
     case .notDelivered: counters.messagesNotDelivered += 1
     case .unknown: counters.messagesUnknown += 1
     }
-    outbox.messages.append(.finished(number: message.number, cost: message.cost, to: peer, outcome))
+    message.forEachOutcome { outbox.messages.append(.finished(number: $0, cost: $1, to: peer, outcome)) }
   }
 }
 

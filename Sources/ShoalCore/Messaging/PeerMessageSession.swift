@@ -109,7 +109,7 @@ final class PeerMessageSession {
   var isUnacknowledged: Bool { sending.contains { $0.isUnacknowledged } }
   /// Numbers of this node's requests that the peer has not answered. Until then, the connection is not closed as
   /// unused: a member could not dial a client to deliver the reply.
-  var awaitedReplies: Set<UInt64> = []
+  var awaitedReplies: Set<SerialNumber> = []
   /// Bytes of the application's waiting messages. Replies and broadcasts have their own limits.
   var outboxCost: Int { sending[.messages].cost + sending[.bulk].cost }
   /// Whether messages or replies are on their way, in either direction.
@@ -144,8 +144,8 @@ final class PeerMessageSession {
       return isWithClient ? absenceDeadline(settings) : needsConnection && !isDialling ? redialAt : nil
     }
     guard connection.isOpen else { return connection.since + settings.keepAliveTimeout }
-    var first = idleDeadline(connection, settings)
-    first = min(first, pingDeadline(connection, settings))
+    var first = pingDeadline(connection, settings)
+    if connection.lastUsed + settings.idleTimeout < first { first = min(first, idleDeadline(connection, settings)) }
     if let acknowledgeBy = connection.acknowledgeBy, connection.isWritable { first = min(first, acknowledgeBy) }
     return first
   }

@@ -48,6 +48,7 @@ struct SendLane {
 
   var isEmpty: Bool { queue.isEmpty }
   var isUnacknowledged: Bool { next > acked }
+  var hasUnsent: Bool { next < end }
   /// The numbers of the chunks that the peer has not acknowledged, while its window has no room for the next one.
   var blockedChunks: Range<UInt64>? { next < end && !isUnacknowledged && nextCost == nil ? acked..<end : nil }
 

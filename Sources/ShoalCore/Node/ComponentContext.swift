@@ -36,6 +36,10 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   var results: [any Sendable] = []
   var warnings: [String] = []
   private var nextNumber: UInt64
+  /// Number of the first message that a later one may replace.
+  private var firstReplaceable: UInt64 = 0
+  /// The memory of sent messages, for `takeBuffer`.
+  private var buffers: [[UInt8]] = []
   private let stride: UInt64
   private var random: PRNG
 
@@ -98,6 +102,50 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
     defer { nextNumber += stride }
     messages.append((nextNumber, payload, receiver, after: 0))
     return nextNumber
+  }
+
+  /// Sends bytes like `send`. If an earlier message of this step has not left yet, they take its place.
+  ///
+  /// - Parameter earlier: the number of a message to the same receiver that these bytes make unnecessary.
+  package mutating func send(_ payload: [UInt8], to receiver: NodeID, replacing earlier: UInt64?) -> UInt64 {
+    // Replacing a message of an earlier step could delay it for ever, if there is always more to write to disk.
+    guard let earlier, earlier >= firstReplaceable else { return send(payload, to: receiver) }
+    let place = messages.count - Int((nextNumber - earlier) / stride)
+    guard messages.indices.contains(place), messages[place].number == earlier, messages[place].receiver == receiver
+    else { return send(payload, to: receiver) }
+    messages[place].after = stateVersion
+    reuse(exchange(&messages[place].payload, with: payload))
+    return earlier
+  }
+
+  /// Keeps later messages from replacing those that were sent so far.
+  package mutating func sealMessages() { firstReplaceable = nextNumber }
+
+  /// Capacity of a new buffer, in bytes: room for a store's message with a short key and value.
+  private static let bufferBytes = 320
+  /// Most buffers that are kept for reuse. Further ones are freed, as are buffers that have grown.
+  private static let bufferLimit = 128
+
+  /// Returns an empty array for the bytes of a message. It seldom has to allocate.
+  package mutating func takeBuffer() -> [UInt8] {
+    var buffer = buffers.popLast() ?? []
+    buffer.removeAll(keepingCapacity: true)
+    buffer.reserveCapacity(Self.bufferBytes)
+    return buffer
+  }
+
+  /// Keeps the memory of a message whose bytes are no longer needed.
+  mutating func reuse(_ payload: [UInt8]) {
+    guard (Self.bufferBytes..<2 * Self.bufferBytes).contains(payload.capacity), buffers.count < Self.bufferLimit else {
+      return
+    }
+    buffers.append(payload)
+  }
+
+  /// Removes the messages that have left, because their state is on disk, and seals the others.
+  mutating func endStep() {
+    sealMessages()
+    messages.removeAll { [writtenVersion] in $0.after <= writtenVersion }
   }
 
   /// Sends bytes to the component of the same name on each other living member, one by one.

@@ -15,7 +15,11 @@ struct ComponentHost {
     }
 
     /// Whether messages may be sent, because the state before them is on disk.
-    var hasSendable: Bool { context.messages.contains { $0.after <= context.writtenVersion } }
+    private var hasSendable: Bool {
+      context.messages.indices.contains { context.messages[$0].after <= context.writtenVersion }
+    }
+
+    var hasWork: Bool { hasStep || hasUnwritten || hasSendable }
 
     /// The places of the messages that may be sent.
     ///
@@ -23,19 +27,16 @@ struct ComponentHost {
     ///   of their first messages.
     func sendable(isByReceiver: Bool) -> [Int] {
       let (messages, written) = (context.messages, context.writtenVersion)
-      let places = messages.indices.filter { messages[$0].after <= written }
-      guard isByReceiver, places.count > 2 else { return places }
-      var (groups, numbers) = ([[Int]](), [NodeID: Int]())
-      for place in places {
-        if let number = numbers[messages[place].receiver] {
-          groups[number].append(place)
-        } else {
-          numbers[messages[place].receiver] = groups.count
-          groups.append([place])
-          groups[groups.count - 1].reserveCapacity(min(64, places.count))
-        }
+      guard isByReceiver, messages.count > 2 else { return messages.indices.filter { messages[$0].after <= written } }
+      // Links each message to the next one for its receiver.
+      var (next, firsts) = ([Int?](repeating: nil, count: messages.count), [NodeID: Int](minimumCapacity: 8))
+      for place in messages.indices.reversed() where messages[place].after <= written {
+        next[place] = firsts.updateValue(place, forKey: messages[place].receiver)
       }
-      return groups.flatMap { $0 }
+      var places: [Int] = []
+      places.reserveCapacity(messages.count)
+      for first in firsts.values.sorted() { places += sequence(first: first) { next[$0] } }
+      return places
     }
 
     mutating func call(
@@ -104,12 +105,14 @@ struct ComponentHost {
   var isEmpty: Bool { residents.isEmpty }
 
   /// Whether the election strategy has yet to learn of this candidacy.
-  func isNew(_ candidacy: Candidacy?) -> Bool { election != nil && election?.candidacy != candidacy }
+  func isNew(_ candidacy: @autoclosure () -> Candidacy?) -> Bool {
+    election != nil && election?.candidacy != candidacy()
+  }
 
   /// Whether `finishStep`, `takeMessages` or `takeStates` have anything to do.
-  var hasWork: Bool { residents.contains { $0.hasStep || $0.hasUnwritten || $0.hasSendable } }
+  var hasWork: Bool { residents.indices.contains { residents[$0].hasWork } }
 
-  var nextDeadline: Instant? { residents.reduce(nil) { .earlier($0, $1.context.wakeTime) } }
+  var nextDeadline: Instant? { residents.indices.reduce(nil) { .earlier($0, residents[$1].context.wakeTime) } }
 
   mutating func follow(_ event: EngineEvent, peers: [NodeID], seats: SeatHolders?, now: Instant) {
     let event = MeshEvent(event)
@@ -132,10 +135,9 @@ struct ComponentHost {
   mutating func received(_ message: Message, from sender: NodeID, now: Instant) {
     guard let index = names.firstIndex(of: message.name) else { return }
     residents[index].call(now: now, isCoordinating: isCoordinating) { component, context in
-      guard message.isBatch else { return component.receive(message.payload, from: sender, in: &context) }
       var payload: [UInt8] = []
       for place in 0..<message.count {
-        _ = message.read(place, into: &payload)
+        message.read(place, into: &payload)
         component.receive(payload, from: sender, in: &context)
       }
     }
@@ -203,19 +205,19 @@ struct ComponentHost {
   /// Removes and returns the messages that components may send now, in order for each receiver. A `RecordPersisting`
   /// needs no outcome for each message, so its small messages to one receiver form batches.
   mutating func takeMessages() -> [(message: Message, receiver: NodeID, awaitsOutcome: Bool)] {
-    var taken: [(Message, NodeID, Bool)] = []
+    var taken: [(message: Message, receiver: NodeID, awaitsOutcome: Bool)] = []
     for index in residents.indices where !residents[index].context.messages.isEmpty {
-      let (name, written, packs) = (
-        names[index], residents[index].context.writtenVersion, residents[index].keepsRecords
-      )
+      let (name, packs) = (names[index], residents[index].keepsRecords)
       var latest: NodeID?
       func finishBatch() { if let latest, let batch = packer.take() { taken.append((batch, latest, false)) } }
       for place in residents[index].sendable(isByReceiver: packs) {
-        let (number, payload, receiver, _) = residents[index].context.messages[place]
+        let (number, _, receiver, _) = residents[index].context.messages[place]
+        let payload = exchange(&residents[index].context.messages[place].payload, with: [])
         let correlation = CorrelationID(high: identity.high, low: number)
-        if packs, receiver == latest, packer.accepts(name: name, bytes: payload.count) {
+        if packs, receiver == latest, packer.accepts(.component, name: name, bytes: payload.count) {
           if packer.isFull { finishBatch() }
           packer.append(payload, number: number, correlation: correlation)
+          residents[index].context.reuse(payload)
           continue
         }
         finishBatch()
@@ -225,7 +227,7 @@ struct ComponentHost {
         latest = receiver
       }
       finishBatch()
-      residents[index].context.messages.removeAll { $0.after <= written }
+      residents[index].context.endStep()
     }
     return taken
   }

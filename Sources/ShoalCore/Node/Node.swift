@@ -12,6 +12,8 @@
 /// it.
 package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   package var engine: Membership
+  /// Set when this node passes anything to the engine. Messages, broadcasts and components seldom do.
+  private var wasEngineCalled = false
   package private(set) var messenger: Messenger
   package private(set) var broadcaster: Broadcaster
   private var broadcasts = BroadcastOutbox()
@@ -54,10 +56,10 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     _ id: StreamID, frame: RawSpan, now: Now, into outbox: inout Outbox
   ) {
     if messenger.uses(id) {
-      if engine.doubtsStreams, messenger.isWithMember(id) { engine.noteWorkingStream() }
+      if engine.doubtsStreams, messenger.isWithMember(id) { changeEngine { $0.noteWorkingStream() } }
       messenger.received(frame, on: id, now: now.monotonic, into: &outbox)
     } else {
-      engine.streamReceived(id, frame: frame, now: now, into: &outbox)
+      changeEngine { $0.streamReceived(id, frame: frame, now: now, into: &outbox) }
     }
   }
 
@@ -68,14 +70,17 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     if messenger.uses(id) {
       messenger.closed(id, now: now.monotonic, into: &outbox)
     } else {
-      engine.streamClosed(id, failure: failure, now: now, into: &outbox)
+      changeEngine { $0.streamClosed(id, failure: failure, now: now, into: &outbox) }
     }
   }
 
   /// Notes whether a connection takes more data at the moment. Called after each write of messages.
   package mutating func streamWritable(_ id: StreamID, _ isWritable: Bool) {
-    messenger.writable(id, isWritable)
-    engine.streamWritable(id, isWritable)
+    if messenger.uses(id) {
+      messenger.writable(id, isWritable)
+    } else {
+      changeEngine { $0.streamWritable(id, isWritable) }
+    }
   }
 
   // MARK: Commands of the application
@@ -87,7 +92,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         guard engine.canSend(to: peer) else { throw .notMember }
         try messenger.send(message, to: peer, lane: lane, isPressing: isPressing)
       } catch {
-        outbox.messages.append(.refused(number: message.number, cost: message.cost, to: peer, error))
+        message.forEachOutcome { outbox.messages.append(.refused(number: $0, cost: $1, to: peer, error)) }
       }
     case .publish(let message, let topic):
       let instant = noteTerm(at: now)
@@ -132,7 +137,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
 
   /// Does all that is due at `now`, such as handling timeouts. A call that comes early or late does no harm.
   package mutating func advance(to now: Now, into outbox: inout Outbox) {
-    engine.advance(to: now, into: &outbox)
+    changeEngine { $0.advance(to: now, into: &outbox) }
     messenger.advance(to: now.monotonic, into: &outbox)
     broadcaster.advance(to: noteTerm(at: now), into: &broadcasts)
     components.advance(to: noteTerm(at: now))
@@ -154,6 +159,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   /// avoids a copy.
   package mutating func hasMore(in outbox: inout Outbox) -> Bool { hasWork || !outbox.isEmpty }
 
+  /// Returns whether this node has passed anything to the engine since the last call. Direct calls of `engine` do not count.
+  package mutating func takeEngineCall() -> Bool { exchange(&wasEngineCalled, with: false) }
+
   /// Passes events between the parts of the node until none is left, and writes waiting messages.
   package mutating func settle(now: Now, into outbox: inout Outbox) {
     if outbox.warnings.contains(.returnedFromDeath) {
@@ -166,12 +174,13 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       sendForComponents(now: now, into: &outbox)
       messenger.flush(now: now.monotonic, into: &outbox)
       while !outbox.routeRequests.isEmpty {
-        engine.perform(outbox.routeRequests.removeFirst(), now: now, into: &outbox)
+        let request = outbox.routeRequests.removeFirst()
+        changeEngine { $0.perform(request, now: now, into: &outbox) }
       }
       let dials = outbox.dials
       guard !dials.isEmpty else { continue }
       outbox.dials.removeAll(keepingCapacity: true)
-      for peer in dials { engine.openChannel(to: peer, now: now, into: &outbox) }
+      for peer in dials { changeEngine { $0.openChannel(to: peer, now: now, into: &outbox) } }
     }
   }
 
@@ -233,11 +242,12 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       case .refused(let number, _, let peer, let refusal):
         broadcaster.refused(number, to: peer, refusal, now: instant, into: &broadcasts)
       case .clientGone(let peer):
-        engine.clientGone(peer)
+        changeEngine { $0.clientGone(peer) }
         outbox.leave(event)
       case .broken, .closed, .clientCame, .silent, .silenceEnded: break
       }
     }
+    outbox.reuse(consume events)
   }
 
   private mutating func carryOutBroadcasts(now: Now, into outbox: inout Outbox) {
@@ -261,7 +271,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
   private mutating func sendForComponents(now: Now, into outbox: inout Outbox) {
     guard !components.isEmpty else { return }
     for request in components.finishStep(engine.candidacy, now: now.monotonic, into: &outbox) {
-      engine.perform(request, now: now, into: &outbox)
+      changeEngine { $0.perform(request, now: now, into: &outbox) }
     }
     outbox.states += components.takeStates(now: now.monotonic)
     for (message, peer, awaitsOutcome) in components.takeMessages() {
@@ -271,6 +281,11 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
         try messenger.send(message, to: peer, lane: .messages, isPressing: isPressing)
       } catch { components.finished(message.number, to: peer, .notDelivered, now: now.monotonic) }
     }
+  }
+
+  private mutating func changeEngine(_ body: (inout Membership) -> Void) {
+    wasEngineCalled = true
+    body(&engine)
   }
 
   private mutating func livingPeers() -> [NodeID] { peers.current(in: engine) }

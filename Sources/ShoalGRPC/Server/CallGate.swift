@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
 import GRPCCore
+import GRPCNIOTransportHTTP2TransportServices
 import Shoal
 import ShoalAdmin
 import Synchronization
@@ -12,6 +13,9 @@ final class CallGate: ServerInterceptor {
   private let admin: AdminServer
   private let budgets: APIConcurrencyLimits
   private let isClosed = Atomic(false)
+
+  /// Bytes that HTTP/2 lets a client send before its call is read.
+  private static let streamWindow = GRPCConnectionListener.configuration.http2.targetWindowSize
 
   init(makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer, admin: AdminServer, budgets: APIConcurrencyLimits) {
     self.makeGuard = makeGuard
@@ -31,7 +35,7 @@ final class CallGate: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     do {
       let operation = try operation(of: context.descriptor, request.metadata)
-      let place = try budgets.admit(operation)
+      let place = try await budgets.admit(operation, bytes: Self.streamWindow) { !context.cancellation.isCancelled }
       let (subject, metadata) = (NamedSubject(), request.metadata)
       let request = operation.isAboutStores ? checkingStores(in: request, for: operation, noting: subject) : request
       let response =

@@ -15,7 +15,7 @@ public import ShoalAdmin
 /// The server accepts the tokens of the HTTP API, with the same roles, and has the same certificate. It also
 /// serves gRPC's health service and reflection.
 public final class MeshGRPCServer: Service {
-  /// Maximum number of calls at a time that have the ordinary budget. Further ones are refused.
+  /// Maximum number of calls at a time that have the ordinary budget. Further ones are queued.
   private static let callLimit = 256
   /// How long `shutdown` waits for calls under way before it cuts them off.
   private static let shutdownGrace = Duration.seconds(2)

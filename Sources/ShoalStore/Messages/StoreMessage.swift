@@ -48,12 +48,13 @@ package enum StoreMessage {
   /// Whether a message is about stores, as its first byte tells.
   static func isStoreMessage(_ bytes: [UInt8]) -> Bool { bytes.first.map { $0 >= Kind.call.rawValue } ?? false }
 
-  /// Room for a call or a patch with a short key and value, so that most messages take one allocation.
-  private static let usualBytes = 232
+  package var bytes: [UInt8] { bytes(in: []) }
 
-  package var bytes: [UInt8] {
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(Self.usualBytes)
+  /// Encodes this message.
+  ///
+  /// - Parameter buffer: an empty array, whose memory is used.
+  func bytes(in buffer: consuming [UInt8]) -> [UInt8] {
+    var bytes = consume buffer
     switch self {
     case .call(let call):
       bytes.write(Kind.call.rawValue)

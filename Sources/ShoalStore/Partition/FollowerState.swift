@@ -14,6 +14,8 @@ struct FollowerState {
   /// Number of the session in which the owner sends patches (changed entries), chosen by this member; 0 for no session.
   private(set) var session: UInt64 = 0
   private var patches: UInt64 = 0
+  /// Number of the message with the latest acknowledgement in this session.
+  private var acknowledgement: UInt64?
   /// Whether the partition's owner has sent all entries that this copy lacked when its present session with the owner
   /// began.
   private(set) var isWhole = false
@@ -50,7 +52,7 @@ struct FollowerState {
   // MARK: Patches, in which the owner sends changed entries
 
   /// Begins the session in which this member reports its changes, and the owner sends patches (changed entries).
-  mutating func begin(session: UInt64) { (self.session, patches, isWhole) = (session, 0, false) }
+  mutating func begin(session: UInt64) { (self.session, patches, acknowledgement, isWhole) = (session, 0, nil, false) }
 
   /// Ends the session with the owner.
   mutating func drop() { (session, isWhole) = (0, false) }
@@ -72,6 +74,15 @@ struct FollowerState {
     isWhole = patch.isWhole
     promises.removeAll { $0.to == sender || $0.end <= now }
     promises.append((sender, now + Self.promise))
+  }
+
+  /// Tells the owner that a patch and all before it were applied. Patches that arrive together get one acknowledgement.
+  mutating func acknowledge(
+    _ patch: ReplicationBatch, isPrepared: Bool, to owner: NodeID, in node: inout ComponentContext
+  ) {
+    let have = StoreMessage.have(
+      partition: patch.partition, session: patch.session, number: patch.number, isPrepared: isPrepared)
+    acknowledgement = node.send(have.bytes(in: node.takeBuffer()), to: owner, replacing: acknowledgement)
   }
 
   // MARK: Leases of owners
@@ -168,8 +179,7 @@ extension LocalPartition {
     holder.confirm(patch, from: sender, at: context.now)
     // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
     let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
-    context.send(
-      .have(partition: number, session: patch.session, number: patch.number, isPrepared: isPrepared), to: sender)
+    holder.acknowledge(patch, isPrepared: isPrepared, to: sender, in: &context.node)
   }
 
   /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest

@@ -69,21 +69,20 @@ struct StoreContext {
 
   /// Sends a message to another member. A message that reports what this member has waits until that is on its disk.
   /// Answers and patches do not wait for it: answers have waited already, and copies write changes at the same time as
-  /// their owner. Only answers and receipts overtake the patches that are gathered.
+  /// their owner. Only answers, and the messages of `FollowerState.acknowledge`, overtake the patches that are gathered.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
-    case .answer: node.sendAhead(message.bytes, to: member)
-    case .have: node.send(message.bytes, to: member)
+    case .answer: node.sendAhead(message.bytes(in: node.takeBuffer()), to: member)
     case .patch(var patch) where !patch.origins.isEmpty && map.disks[member] == nil:
       // A member without a disk in the map runs Shoal 0.3.
       patch.origins = []
       send(.patch(patch), to: member)
     case .patch:
-      let bytes = message.bytes
+      let bytes = message.bytes(in: node.takeBuffer())
       guard !isGathering else { return gathered.append(bytes, for: member, in: &node) }
       sendGathered()
       node.sendAhead(bytes, to: member)
-    case .call, .open, .state, .release, .report, .permit, .question, .vote, .unread:
+    case .call, .open, .state, .have, .release, .report, .permit, .question, .vote, .unread:
       sendGathered()
       node.send(message.bytes, to: member)
     }

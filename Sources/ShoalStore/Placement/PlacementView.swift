@@ -55,7 +55,7 @@ package final class PlacementView: PlacementObserver {
     /// Copies of partitions that the application was asked to make.
     var assigned: Set<PartitionMoveID> = []
     /// Calls to stores that wait for their outcomes.
-    var calls: [UInt64: @Sendable (StoreOutcome) -> Void] = [:]
+    var calls: [SerialNumber: @Sendable (StoreOutcome) -> Void] = [:]
     var nextCall: UInt64 = 1
     /// Calls that wait for changes of entries. They end with the node, and `close` does not wait for them.
     var listening: Set<UInt64> = []
@@ -188,7 +188,7 @@ package final class PlacementView: PlacementObserver {
       let call = StoreCallRequest(
         token: state.nextCall, operation: operation, store: store, key: key, partition: partition, timeout: timeout)
       state.nextCall += 1
-      state.calls[call.token] = body
+      state.calls[SerialNumber(call.token)] = body
       if case .list(_, waits: true) = operation { state.listening.insert(call.token) }
       state.newCalls.append(call)
       return (state.newCalls.count == 1, false)
@@ -231,7 +231,7 @@ package final class PlacementView: PlacementObserver {
   package func finished(_ call: UInt64, _ outcome: StoreOutcome) {
     let (body, isQuiet) = state.withLock { state in
       state.listening.remove(call)
-      return (state.calls.removeValue(forKey: call), state.isQuiet)
+      return (state.calls.removeValue(forKey: SerialNumber(call)), state.isQuiet)
     }
     body?(outcome)
     if isQuiet { quieter.finish() }
@@ -293,7 +293,7 @@ package final class PlacementView: PlacementObserver {
       defer { state.rebalancingWatchers = [:] }
       state.application = nil
       (state.isClosed, state.isFinished) = (true, true)
-      let unmade = state.newCalls.compactMap { state.calls.removeValue(forKey: $0.token) }
+      let unmade = state.newCalls.compactMap { state.calls.removeValue(forKey: SerialNumber($0.token)) }
       return (
         Self.inOrder(state.watchers), Self.inOrder(state.rebalancingWatchers), unmade, Self.inOrder(state.calls),
         state.woken.sorted { $0.key.store < $1.key.store }.map(\.value)

@@ -2,32 +2,32 @@ import ShoalCore
 
 /// The calls to stores that this member has made and that have not ended, by number.
 struct CallTable {
-  private var calls: [UInt64: OutgoingStoreCall] = [:]
+  private var calls: [SerialNumber: OutgoingStoreCall] = [:]
   private var next: UInt64 = 1
   private var oldestChange: UInt64 = 1
 
   var isEmpty: Bool { calls.isEmpty }
-  var numbers: [UInt64] { calls.keys.sorted() }
+  var numbers: [UInt64] { calls.keys.map(\.raw).sorted() }
 
   subscript(number: UInt64) -> OutgoingStoreCall? {
-    get { calls[number] }
+    get { calls[SerialNumber(number)] }
     set {
-      guard let place = calls.index(forKey: number) else { return }
+      guard let place = calls.index(forKey: SerialNumber(number)) else { return }
       if let newValue { calls.values[place] = newValue } else { calls.remove(at: place) }
     }
   }
 
-  mutating func remove(_ number: UInt64) -> OutgoingStoreCall? { calls.removeValue(forKey: number) }
+  mutating func remove(_ number: UInt64) -> OutgoingStoreCall? { calls.removeValue(forKey: SerialNumber(number)) }
 
   mutating func append(_ call: OutgoingStoreCall) -> UInt64 {
-    calls[next] = call
+    calls[SerialNumber(next)] = call
     next += 1
     return next - 1
   }
 
   /// Finds the oldest call that makes a change. All calls with lower numbers have ended, or change nothing.
   mutating func findOldestChange() -> UInt64 {
-    while oldestChange < next, calls[oldestChange]?.operation.isChange != true { oldestChange += 1 }
+    while oldestChange < next, self[oldestChange]?.operation.isChange != true { oldestChange += 1 }
     return oldestChange
   }
 }

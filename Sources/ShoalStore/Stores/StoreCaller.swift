@@ -148,7 +148,7 @@ struct StoreCaller {
       isRepeated: call.isDoubtful, sending: call.sendings, needsOwner: call.token != nil && call.key == "",
       firstMap: call.isDoubtful && call.operation.isChange ? call.firstMap : nil)
     guard owner != nodeID else { return message }
-    context.send(StoreMessage.call(message).bytes, to: owner)
+    context.send(StoreMessage.call(message).bytes(in: context.takeBuffer()), to: owner)
     return nil
   }
 

@@ -222,7 +222,9 @@ package struct StoreEngine {
     defer { exchange(&node) }
     switch message {
     case .call(let call) where call.number >= ChannelBarriers.firstNumber:
-      // Unlike other answers, this one waits for the disk, as the confirmations before it do.
+      // Unlike other answers, this one waits for the disk, as the confirmations before it do. Replacing one of
+      // those could delay it beyond this answer.
+      context.node.sealMessages()
       context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAll).bytes, to: sender)
     case .call(let call): serve(call, for: sender)
     case .answer(let number, _, _) where number >= ChannelBarriers.firstNumber:

@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Shoal
+import SlowClock
 import Synchronization
 
 /// Repeats one call between real members in this process, for `shoal-bench budget`.
@@ -13,12 +14,13 @@ import Synchronization
 @main
 struct CallWorkload {
   enum Name: String, CaseIterable {
-    case message, request, inline, write, owner
+    case message, request, inline, concurrent, write, owner
   }
 
   private static let payload = [UInt8](repeating: 7, count: 100)
-  /// Number of writes that are under way at once.
-  private static let writers = 64
+  /// Number of concurrent requests or writes.
+  private static let inFlight = 64
+  private static let valgrindSlowdown: Int32 = 100
 
   /// An asynchronous `main` would park its thread in a way that crashes valgrind.
   static func main() {
@@ -29,13 +31,16 @@ struct CallWorkload {
   private static func run() async {
     let arguments = ProcessInfo.processInfo.arguments
     guard arguments.count == 3, let name = Name(rawValue: arguments[1]), let count = Int(arguments[2]),
-      (writers...1 << 30).contains(count)
+      (inFlight...1 << 30).contains(count)
     else {
       fail("usage: CallWorkload \(Name.allCases.map(\.rawValue).joined(separator: "|")) COUNT, from 64", status: 64)
     }
     do {
       let repeated = try await prepare(name)
-      try await repeated(max(writers, count / 4))
+      if ProcessInfo.processInfo.environment["LD_PRELOAD"]?.contains("vgpreload") == true {
+        slow_clock_start(valgrindSlowdown)
+      }
+      try await repeated(max(inFlight, count / 4))
       allocation_counter_start_process()
       let before = usage()
       try await repeated(count)
@@ -49,6 +54,7 @@ struct CallWorkload {
     switch name {
     case .message: return messages(try await start(2))
     case .request, .inline: return requests(try await start(2), isInline: name == .inline)
+    case .concurrent: return concurrentRequests(try await start(2))
     case .write: return writes(try await start(4, copies: 3), confirmation: .allCopies)
     case .owner: return writes(try await start(4, copies: 2), confirmation: .owner)
     }
@@ -81,13 +87,24 @@ struct CallWorkload {
     var store = members[3].store("bench")
     (store.confirmation, store.timeout) = (confirmation, .seconds(60))
     let keys = (0..<1_000).map { "key-\($0)" }
-    return { [store, executor = members[3].executor] count in
+    return concurrently(at: members[3]) { [store] in try await store.set(keys[$0 % keys.count], payload) }
+  }
+
+  private static func concurrentRequests(_ members: [Mesh]) -> @Sendable (Int) async throws -> Void {
+    let (sender, receiver) = (members[0], members[1].myself.id)
+    members[1].handlers.onInlineRequest { $0.bytes }
+    return concurrently(at: sender) { _ in _ = try await sender.request(payload, to: receiver, timeout: .seconds(60)) }
+  }
+
+  /// Returns a function that makes a number of calls from `inFlight` tasks. Each call gets its number.
+  private static func concurrently(at member: Mesh, _ call: @escaping @Sendable (Int) async throws -> Void)
+    -> @Sendable (Int) async throws -> Void
+  {
+    { count in
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for writer in 0..<writers {
-          group.addTask(executorPreference: executor) {
-            for place in stride(from: writer, to: count, by: writers) {
-              try await store.set(keys[place % keys.count], payload)
-            }
+        for first in 0..<inFlight {
+          group.addTask(executorPreference: member.executor) {
+            for number in stride(from: first, to: count, by: inFlight) { try await call(number) }
           }
         }
         try await group.waitForAll()

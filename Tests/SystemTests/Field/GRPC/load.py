@@ -7,6 +7,7 @@ import os
 import queue
 import resource
 import selectors
+import threading
 import time
 import unittest
 
@@ -131,6 +132,53 @@ class Load(unittest.TestCase):
             self.assertEqual(Client().ask(method, path)[0], 200, path)
         for waiter in waiters:
             waiter.connection.close()
+
+    def test_http_burst(self):
+        """Writes that arrive at once are queued, and none is refused."""
+        writers = [Client() for _ in range(WAITERS)]
+        for number, writer in enumerate(writers):
+            writer.connection.putrequest("PUT", f"/v1/stores/burst/entries/{number}")
+            writer.connection.putheader("Authorization", BEARER)
+            writer.connection.putheader("Content-Length", "1")
+            # Without its body, a request keeps its place.
+            writer.connection.endheaders()
+        for path in "/live", "/v1/members", "/v1/health":
+            self.assertEqual(Client().ask("GET", path)[0], 200, path)
+        for writer in writers:
+            writer.connection.send(b"x")
+        self.assertEqual({writer.answer()[0] for writer in answered(writers)}, {204})
+
+    def test_grpc_burst(self):
+        """Writes that arrive at once on one channel are queued, and none is refused."""
+        channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
+        self.addCleanup(channel.close)
+        write = ShoalStub(channel).SetEntry.future
+        writes = [write(pb.SetEntryRequest(store="burst", key=f"g{key}"), metadata=TOKEN) for key in range(WAITERS)]
+        self.assertEqual({one.code() for one in writes}, {grpc.StatusCode.OK})
+
+    def test_grpc_abandoned(self):
+        """A queued write is not made after its deadline."""
+        channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
+        self.addCleanup(channel.close)
+        shoal, go = ShoalStub(channel), threading.Event()
+
+        def held():
+            go.wait()
+            yield pb.GetEntryRequest(store="s", key="k").SerializeToString()
+
+        # Calls whose requests have not come yet take all places.
+        holders = [channel.stream_unary("/shoal.v1.Shoal/GetEntry").future(held(), metadata=TOKEN) for _ in range(256)]
+        for key in itertools.count():
+            try:
+                shoal.SetEntry(pb.SetEntryRequest(store="late", key=str(key)), metadata=TOKEN, timeout=1)
+            except grpc.RpcError as error:
+                self.assertEqual(error.code(), grpc.StatusCode.DEADLINE_EXCEEDED)
+                break
+        # This call follows the cancellation on the same connection.
+        shoal.ListMembers(pb.ListMembersRequest(), metadata=TOKEN)
+        go.set()
+        self.assertEqual({holder.code() for holder in holders}, {grpc.StatusCode.OK})
+        self.assertEqual(Client().ask("GET", f"/v1/stores/late/entries/{key}")[0], 404)
 
     def test_grpc_locks(self):
         """On one channel, the holder renews beside its waiters, and then waiters get the lock in turn."""
