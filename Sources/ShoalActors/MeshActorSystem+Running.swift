@@ -72,14 +72,9 @@ extension MeshActorSystem {
     let context = ActorCallContext(
       call.identity, on: receiver.instance, chain: chain, isLate: receiver.isLate, deadline: call.deadline, clock: clock
     )
-    // A caller in another process has a timer of its own.
-    let timer = (call.cost == 0 ? call.deadline : nil).map { deadline in
-      clock.runtime.task { [clock] in if (try? await clock.sleep(until: deadline)) != nil { context.abandon(.timedOut) }
-      }
-    }
-    defer { timer?.cancel() }
     return await context.outcome {
-      methods.start(context, cost: call.cost) {
+      // A caller in another process has a timer of its own.
+      methods.start(context, cost: call.cost, deadline: call.cost == 0 ? call.deadline : nil) {
         defer {
           receiver.mailbox.remove(call)
           receiver.instance?.endCall()

@@ -87,7 +87,7 @@ public final class MeshActorSystem: DistributedActorSystem {
     case .client(let client):
       (id, placement, clock, messaging) = (client.id, nil, client.clock, MessagingConfiguration())
     }
-    methods = RunningActorTasks(costLimit: messaging.receiveLimitInAll, runtime: clock.runtime)
+    methods = RunningActorTasks(costLimit: messaging.receiveLimitInAll, clock: clock)
     slowCalls = SlowActorCallStats(clock.runtime)
     observer = ActorCallTelemetry(tracer, metrics, runtime: clock.runtime)
     registry = NamedActorRegistry(of: id)

@@ -122,6 +122,23 @@ import Testing
     }
   }
 
+  @Test("each local call times out at its own deadline, whatever the order of the deadlines")
+  func deadlines() async throws {
+    try await run { cluster, actors, _ in
+      let target = try actors.actor(SlowCounter.self, try cluster.key(at: 0))
+      // A call that has ended leaves the shared timer set.
+      try await actors.withCalls(timeout: .seconds(2)) { try await target.wait(seconds: 0) }
+      let (start, timeouts) = (cluster.clock.now, [5, 3, 1, 3, 8])
+      let calls = timeouts.map { seconds in
+        cluster.task {
+          try? await actors.withCalls(timeout: .seconds(seconds)) { try await target.wait(seconds: 20) }
+          return Int(((cluster.clock.now - start) / .milliseconds(100)).rounded())
+        }
+      }
+      for (call, seconds) in zip(calls, timeouts) { #expect(try await call.value == 10 * seconds) }
+    }
+  }
+
   @Test("a method can ask to be cancelled with its caller, and is cancelled when its member stops", arguments: [0, 1])
   func cancellation(place: Int) async throws {
     try await run { cluster, actors, tally in
