@@ -122,7 +122,12 @@ extension IncidentAnalysis {
       chain.append(miss)
       reach = max(reach, miss.end)
     }
-    guard let first = chain.first?.start, let last = chain.map(\.last).max() else { return nil }
+    // A miss that began while the other member was stalled may last into the cut, but does not tell its beginning.
+    let stalls = causes.filter { [.pause, .freeze].contains($0.kind) }
+    let opening = chain.first { miss in
+      miss.subject == name || !stalls.contains { $0.touches(miss.subject, from: miss.start, to: miss.start + period) }
+    }
+    guard let first = (opening ?? chain.first)?.start, let last = chain.map(\.last).max() else { return nil }
     let silence = silences.filter { $0.start <= last && $0.end >= first }
     let back = max(chain.map(\.end).filter { $0 > last }.min() ?? last, silence.last?.end ?? 0)
     var cut = Cut(name: name, start: onset(first), end: min(after, back), misses: chain)
@@ -166,7 +171,11 @@ extension IncidentAnalysis {
     let failed = group.flatMap(\.misses).reduce(0) { $0 + $1.failedProbes }
     let length = (group.map(\.end).min() ?? 0) - group[0].start
     let loss = group.map { lossShare(at: $0.name, from: $0.start, to: $0.end) }.max() ?? 0
-    guard loss < 0.15 else { return failed >= 6 * group.count && length >= 4 * period }
+    // Without UDP, a probe has one attempt over TCP, so a single lost packet can fail it.
+    let lacksUDP = group.allSatisfy { cut in
+      causes.contains { $0.has(.udp) && $0.touches(cut.name, from: cut.start - 2 * period, to: cut.end + 2 * period) }
+    }
+    guard loss < 0.15, !lacksUDP || died else { return failed >= 6 * group.count && length >= 4 * period }
     return died || failed >= max(group.count, loss > 0 ? 3 : 2) && length >= period
   }
 

@@ -146,12 +146,14 @@ extension IncidentAnalysis {
 
   // MARK: Detours
 
-  /// Explains probes that only helpers or TCP got through, and connections that could not be opened.
+  /// When the fault behind a series of observations has ended; nil if it goes on.
+  private func end(of seen: MemberObservation) -> Double? {
+    let end = seen.time + (seen.seconds ?? 0) + period / 2
+    return end + period < record.seconds ? end : nil
+  }
+
+  /// Explains connections that could not be opened, and probes of one link that only helpers or TCP got through.
   mutating func explainDetours() {
-    func end(of seen: MemberObservation) -> Double? {
-      let end = seen.time + (seen.seconds ?? 0) + period / 2
-      return end + period < record.seconds ? end : nil
-    }
     for (name, seen) in observations(.withoutTCP) {
       guard
         !causes.contains(where: {
@@ -161,6 +163,11 @@ extension IncidentAnalysis {
       let evidence = "it could open no connection, although its datagrams were answered"
       causes.append(IncidentCause(.partition, [name], seen.time, end(of: seen), as: "cut", [.tcp], evidence: evidence))
     }
+    explainBrokenLinks()
+  }
+
+  /// Explains the members whose probes only helpers or TCP got through.
+  mutating func explainBlockedUDP() {
     for (name, seen) in observations(.withoutUDP) {
       let (count, last) = (seen.count ?? 0, seen.time + (seen.seconds ?? 0))
       guard count >= Self.fewestWithoutUDP,
@@ -170,7 +177,6 @@ extension IncidentAnalysis {
       causes.append(
         IncidentCause(.partition, [name], onset(seen.time), end(of: seen), as: "cut", [.udp], evidence: evidence))
     }
-    explainBrokenLinks()
   }
 
   private mutating func explainBrokenLinks() {

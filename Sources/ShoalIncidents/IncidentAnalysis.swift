@@ -24,6 +24,7 @@ struct IncidentAnalysis {
     }
     explainEndedProcesses()
     explainLoss()
+    explainBlockedUDP()
     explainCuts()
     explainDetours()
     mergeCauses()

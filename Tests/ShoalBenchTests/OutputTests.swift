@@ -213,6 +213,14 @@ import Testing
     }
   }
 
+  @Test(
+    "a UDP block amid loss is no cut, and a cut does not begin with an earlier pause of another member",
+    arguments: [(1, 100_107), (2, 100_941), (2, 100_903)])
+  func diagnosis(faults: Int, seed: Int) async throws {
+    _ = try await bench(
+      "diagnose --faults \(faults) --runs 1 --seed \(seed) --expect right.mean==1 --expect silent_differences.max==0")
+  }
+
   @Test("random incidents are diagnosed, and no replay differs silently", arguments: [(1, 0.9), (2, 0.8)])
   func diagnosis(faults: Int, share: Double) async throws {
     let bounds = "--expect right.mean>=\(share) --expect healthy_blamed.max==0 --expect silent_differences.max==0"
