@@ -57,7 +57,7 @@ ONLY ?=
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
@@ -200,6 +200,10 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
+budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says. Installs what is missing.
+	@command -v valgrind >/dev/null || bash -ec 'source scripts/apt; install_packages "instructions are counted on Linux alone" valgrind'
+	.build/release/shoal-bench budget --rounds 1 --hold bench/results/budget.json
+
 diagnosis: shoal-bench ## Grade shoal incident on new random incidents, against its goals.
 	.build/release/shoal-bench diagnose --faults 1 --seed $(FIRST) --expect 'right.mean>=0.95' --expect 'healthy_blamed.mean<=0.01'
 	.build/release/shoal-bench diagnose --faults 2 --seed $(FIRST) --expect 'right.mean>=0.85' --expect 'healthy_blamed.mean<=0.01'
@@ -218,11 +222,11 @@ bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command
 	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
 	.build/release/shoal-bench $(or $(ARGS),tour)
 
-.build/rivals/workload-0.4.0: bench/Support/CallWorkload/CallWorkload.swift
+.build/rivals/workload-0.5.0: bench/Support/CallWorkload/CallWorkload.swift
 	@scripts/install
-	@.ci/build-workload 70d7164a $@ $(RELEASE)
+	@.ci/build-workload e31c1dc5 $@ $(RELEASE)
 
-bench-full: .build/rivals/workload-0.4.0 build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+bench-full: .build/rivals/workload-0.5.0 build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 
@@ -270,13 +274,14 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, budget, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
 		.ci/step "ageing" $(MAKE) ageing; \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
+		.ci/step "budget of instructions" $(MAKE) budget; \
 		.ci/step "diagnosis of incidents" $(MAKE) diagnosis FIRST=$(FIRST); \
 		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test $(NATIVE); \
 		.ci/step "embedding" $(MAKE) embedding; \

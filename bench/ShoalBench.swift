@@ -33,7 +33,8 @@ package struct ShoalBench: ParsableCommand {
           TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self, CompareCommand.self,
           ViewsCommand.self, LifeguardCommand.self, DiagnoseCommand.self, IdentitiesCommand.self, CRDTCommand.self,
           BuildCommand.self, MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self,
-          PlacementCommand.self, StoreCommand.self, ActorCommand.self, AgentsCommand.self, SimCommand.self,
+          PlacementCommand.self, StoreCommand.self, APICommand.self, ActorCommand.self, AgentsCommand.self,
+          SimCommand.self,
           CampaignCommand.self,
         ]),
     ])

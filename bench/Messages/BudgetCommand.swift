@@ -19,20 +19,28 @@ struct BudgetCommand: ParsableCommand {
       """)
 
   enum Call: String, CaseIterable, ExpressibleByArgument {
-    case message, request, inline, write, owner
+    case message, request, inline, concurrent, write, owner
 
     var title: String {
       switch self {
       case .message: "one-way message"
       case .request: "request"
       case .inline: "request, inline handler"
+      case .concurrent: "request, inline handler, 64 in flight"
       case .write: "write, three replicas"
       case .owner: "write, `.owner` and two replicas"
       }
     }
 
     /// How often the call is made under valgrind. Other runs make it `fullSpeed` times as often.
-    var count: Int { self == .message ? 100_000 : self == .request || self == .inline ? 1_000 : 3_200 }
+    var count: Int {
+      switch self {
+      case .message: 100_000
+      case .request, .inline: 1_000
+      case .concurrent: 12_800
+      case .write, .owner: 3_200
+      }
+    }
   }
 
   @Option(help: "Measure only this call; repeatable.")
@@ -43,9 +51,14 @@ struct BudgetCommand: ParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Also measure this CallWorkload of release 0.4.0. To build it: make .build/rivals/workload-0.4.0",
+      "Also measure this CallWorkload of release 0.5.0. To build it: make .build/rivals/workload-0.5.0",
       valueName: "path"))
   var before: String?
+
+  @Option(
+    help: ArgumentHelp("Exit 1 when a call takes 5 % more instructions than in this earlier report.", valueName: "file")
+  )
+  var hold: String?
 
   @OptionGroup var file: ReportFile
 
@@ -56,17 +69,18 @@ struct BudgetCommand: ParsableCommand {
   func validate() throws { try check("--rounds", rounds, in: 1...100) }
 
   func run() throws {
+    let earlier = try hold.map { try Report(path: $0) }
     try file.begin()
     let own = BuiltPrograms.path(of: "CallWorkload")
     for path in [own, BuiltPrograms.path(of: "shoal-bench-tls"), before].compactMap(\.self)
     where !FileManager.default.isExecutableFile(atPath: path) {
       throw StepFailure(
-        "'\(path)' is not there: 'make \(path == before ? ".build/rivals/workload-0.4.0" : "build")' builds it.")
+        "'\(path)' is not there: 'make \(path == before ? ".build/rivals/workload-0.5.0" : "build")' builds it.")
     }
     var (samples, costs, layers) = (Samples(), [[String]](), [[String]]())
     for call in Call.allCases where only.isEmpty || only.contains(call) {
       var subjects = [Subject(name: "shoal", title: "Shoal") { [own, call.rawValue, "\($0)"] }]
-      if let before { subjects.append(Subject(name: "before", title: "0.4.0") { [before, call.rawValue, "\($0)"] }) }
+      if let before { subjects.append(Subject(name: "before", title: "0.5.0") { [before, call.rawValue, "\($0)"] }) }
       if call == .message || call == .inline {
         // The baseline has no warm-up, so more calls have to cover its handshake.
         subjects.append(
@@ -92,6 +106,19 @@ struct BudgetCommand: ParsableCommand {
       Report(
         "budget --rounds \(rounds)\(options)", transport: .loopback, nodes: 4, runs: rounds, samples: samples,
         markdown: tables.map { ChartTextFormatter.markdown($0) }.joined(separator: "\n\n")))
+    if let earlier { try requireNoGrowth(from: earlier, to: samples) }
+  }
+
+  private func requireNoGrowth(from earlier: Report, to samples: Samples) throws {
+    let grown = Call.allCases.compactMap { call -> String? in
+      let metric = Metric("shoal_\(call)_instructions", "1")
+      guard let now = samples.figures(of: metric).p50 else { return nil }
+      guard let before = earlier.figures(metric).p50 else { return "\(call.title): the earlier report has no figure." }
+      return now > 1.05 * before ? "\(call.title): \(Int(now)) instructions instead of \(Int(before))." : nil
+    }
+    guard !grown.isEmpty else { return }
+    let advice = "If that is intended, save the new budget with: make bench-full ARGS=\"--only budget\""
+    throw StepFailure((grown + [advice]).joined(separator: "\n"))
   }
 
   /// A program that repeats a call.

@@ -4,7 +4,7 @@ import Foundation
 /// The HTTP API of an agent that `Servers` has started, with its folder as `XDG_STATE_HOME`.
 struct AgentAPI: Sendable {
   let port: Int
-  private let token: String
+  let token: String
 
   /// Throws until the agent has logged its address.
   init(in folder: URL) throws {

@@ -4,8 +4,8 @@ import Programs
 
 /// etcd: three members. Its Go client measures speed over gRPC, and the tests of faults use the JSON gateway.
 struct EtcdSubject: StoreSubject {
-  private let servers: Servers
-  private let leader: Int
+  let servers: Servers
+  let leader: Int
 
   static func start(in folder: URL) async throws -> EtcdSubject {
     let servers = try await Servers.start(3, in: folder) { number, ports, path in

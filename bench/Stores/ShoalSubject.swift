@@ -13,10 +13,12 @@ struct ShoalSubject: StoreSubject {
 
   /// Starts the agents and this process's member, and waits until all partitions have their copies.
   ///
-  /// - Parameter limit: how much each agent keeps, in MiB.
+  /// - Parameters:
+  ///   - limit: how much each agent keeps, in MiB.
+  ///   - servesGRPC: whether each agent serves gRPC, on the port after its own.
   static func start(
     in folder: URL, onDisk: Bool = false, count: Int = 3, limit: Int = 512, copies: Int = 3,
-    confirmation: ByteStore.Confirmation = .allCopies
+    confirmation: ByteStore.Confirmation = .allCopies, servesGRPC: Bool = false
   ) async throws -> ShoalSubject {
     let key = try ClusterKey.generate()
     let keyFile = folder.appendingPathComponent("key").path
@@ -29,6 +31,7 @@ struct ShoalSubject: StoreSubject {
         "--store-limit",
         "\(limit)", "--expected-size", "\(count)", "--state", "\(path)/state", "--seed", "127.0.0.1:\(ports[0])",
       ] + (onDisk ? ["--store-file", "\(path)/entries"] : [])
+        + (servesGRPC ? ["--grpc", "127.0.0.1:\(ports[number] + 1)"] : [])
     }
     var configuration = MeshConfiguration(
       name: "caller", key: key, bind: "127.0.0.1:0", seeds: servers.ports.map { "127.0.0.1:\($0)" })

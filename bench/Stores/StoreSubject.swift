@@ -25,6 +25,8 @@ struct StoreLoad: Sendable {
     let perSecond: Double
     /// Latencies, in seconds.
     let p50, p99: Double
+    /// The number of failed calls; nil from a client that stops at the first.
+    var failed: Double?
   }
 
   let isWrite: Bool
@@ -34,22 +36,23 @@ struct StoreLoad: Sendable {
   let bytes: Int
 
   static let keys = (0..<1_000).map { "key:\($0)" }
-  /// The program with the official Go clients of etcd and NATS.
+  /// The program with the official Go clients of etcd and NATS, and a gRPC client for Shoal.
   static let goClients = ".build/rivals/store-load"
 
   var name: String { "\(isWrite ? "writes" : "reads")_\(inFlight)" }
 
-  /// Runs the load with the official Go client of a system, against one server.
-  func runInGo(_ system: String, port: Int) async throws -> Result {
+  /// Runs the load with the Go client of a system, against one server.
+  func runInGo(_ system: String, port: Int, token: String = "") async throws -> Result {
     let arguments = [system, "127.0.0.1:\(port)", isWrite ? "write" : "read", "\(inFlight)", "\(seconds)", "\(bytes)"]
     return try JSONDecoder().decode(
-      Result.self, from: Data(try await Self.output(of: [Self.goClients] + arguments).utf8))
+      Result.self, from: Data(try await Self.output(of: ["TOKEN=\(token)", Self.goClients] + arguments).utf8))
   }
 
   /// Runs a load generator to its end, and returns what it has printed.
   static func output(of command: [String]) async throws -> String {
     let program = try await FinishedProgram.run(["/usr/bin/env"] + command, environment: ["PATH": Servers.path])
-    guard program.status == 0 else { throw StepFailure("\(command[0]) has failed: \(program.errors)") }
+    let name = command.first { !$0.contains("=") } ?? ""
+    guard program.status == 0 else { throw StepFailure("\(name) has failed: \(program.errors)") }
     return program.text
   }
 }

@@ -113,13 +113,13 @@ struct ResultsCommand: ParsableCommand {
     ] + crashes + [
       SeriesEntry("message", "Messages beside SwiftNIO with TLS", "message --rounds 7"),
       SeriesEntry(
-        "budget", "What a message, a request and a write cost", "budget --before .build/rivals/workload-0.4.0"),
+        "budget", "What a message, a request and a write cost", "budget --before .build/rivals/workload-0.5.0"),
       SeriesEntry(
         "store", "Stores beside other systems",
         "store --rounds 3 --seconds 3 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
       ),
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
-      SeriesEntry("http-writes", "Small writes over HTTP", "store --topic --rounds 5 --seconds 5 --bytes 100"),
+      SeriesEntry("api", "HTTP and gRPC beside etcd", "api --rounds 3 --beside grpc --beside disk --beside etcd"),
       SeriesEntry("actor", "Actors", "actor --expect longest_call_in_leave.max<=2"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),
@@ -129,8 +129,8 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(
         "join-5000", "5,000 simulated members join within ten minutes", "converge --nodes 5000 --over 600 --runs 1"),
       SeriesEntry("lifeguard", "False deaths in Lifeguard's experiment", "lifeguard"),
-      SeriesEntry("diagnose-one", "How often shoal incident is right", "diagnose --faults 1 --seed 100001"),
-      SeriesEntry("diagnose-two", "How often shoal incident is right", "diagnose --faults 2 --seed 100001"),
+      SeriesEntry("diagnose-one", "How often shoal incident is right", "diagnose --faults 1 --seed 200001"),
+      SeriesEntry("diagnose-two", "How often shoal incident is right", "diagnose --faults 2 --seed 200001"),
       SeriesEntry("ablation", "What each feature is worth", "ablation"),
       SeriesEntry("identities", "What identities cost", "identities"),
       SeriesEntry("crdt", "A replicated value", "crdt"),

@@ -78,6 +78,10 @@ package struct ResultsPage {
     """,
     "memberlist-1000": "A system that has not converged after two minutes shows as never.",
     "store": "Each figure about a fault is from a single run.",
+    "api": """
+    Clients and servers share one machine. 64 clients call one of three servers, with values of 100 B. etcd is called \
+    at its leader, and syncs each write to disk; its HTTP API is a JSON gateway to gRPC. The CPU time is that of one call.
+    """,
     "budget": """
     Each figure covers all members: two for messages and requests, and four for writes, of which 64 are in flight. \
     Valgrind counts instructions and system calls. It runs one thread at a time, so its batches differ from those of the \

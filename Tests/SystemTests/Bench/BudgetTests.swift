@@ -9,7 +9,8 @@ extension LoadTests {
     @Test(
       "a call stays within its budget of allocations",
       arguments: [
-        ("message", 400_000, 1), ("request", 2_000, 50), ("inline", 2_000, 42), ("write", 12_800, 50),
+        ("message", 400_000, 1), ("request", 2_000, 50), ("inline", 2_000, 42), ("concurrent", 25_600, 15),
+        ("write", 12_800, 50),
         ("owner", 12_800, 34),
       ])
     func allocations(call: String, count: Int, limit: Double) async throws {

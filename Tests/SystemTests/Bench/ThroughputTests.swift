@@ -39,5 +39,20 @@ extension LoadTests {
         #expect(try #require(report.metrics[name]?.p50) > 0)
       }
     }
+
+    #if os(Linux)
+    @Test("HTTP is measured with wrk, and 1,000 clients are served without a refusal")
+    func api() async throws {
+      let program = try await onOwnThread {
+        try Children.run(BuiltPrograms.path(of: "shoal-bench"), ["api", "--seconds", "1", "--json", "-"])
+      }
+      let report = try Report(program.output, name: program.errors)
+      let calls = ["writes", "owner_writes", "burst", "reads", "owner_reads", "picks"]
+      for name in calls.map({ "shoal_http_\($0)" }) + ["hummingbird_http_empty"] {
+        #expect(try #require(report.metrics[name]?.p50) > 0)
+        #expect(report.metrics["\(name)_failures"]?.max == 0)
+      }
+    }
+    #endif
   }
 }

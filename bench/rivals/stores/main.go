@@ -1,6 +1,6 @@
-// Command store-load drives etcd or NATS JetStream with its official Go client, for `shoal-bench store`.
+// Command store-load drives etcd or NATS JetStream with its official Go client, or Shoal over gRPC, for `shoal-bench`.
 //
-// Usage: store-load etcd|nats ADDRESS write|read IN-FLIGHT SECONDS BYTES
+// Usage: store-load etcd|nats|shoal ADDRESS write|read IN-FLIGHT SECONDS BYTES
 //
 // The 1,000 keys must exist. All calls share one connection, on which the clients batch what they send. The program prints
 // the calls per second, and the median and p99 latency in seconds, as JSON. `make rivals` builds it.
@@ -29,13 +29,13 @@ type call func(key int) error
 
 func main() {
 	if len(os.Args) != 7 {
-		log.Fatal("usage: store-load etcd|nats ADDRESS write|read IN-FLIGHT SECONDS BYTES")
+		log.Fatal("usage: store-load etcd|nats|shoal ADDRESS write|read IN-FLIGHT SECONDS BYTES")
 	}
 	// With its tiny heap, this program would spend the servers' CPU time on collecting garbage.
 	debug.SetGCPercent(2000)
-	connect := map[string]func(string, bool, []byte) call{"etcd": etcd, "nats": jetStream}[os.Args[1]]
+	connect := map[string]func(string, bool, []byte) call{"etcd": etcd, "nats": jetStream, "shoal": shoal}[os.Args[1]]
 	if connect == nil {
-		log.Fatalf("%q is neither etcd nor nats", os.Args[1])
+		log.Fatalf("%q is not etcd, nats or shoal", os.Args[1])
 	}
 	inFlight, seconds := must(strconv.Atoi(os.Args[4])), must(strconv.ParseFloat(os.Args[5], 64))
 	next := connect(os.Args[2], os.Args[3] == "write", make([]byte, must(strconv.Atoi(os.Args[6]))))
