@@ -30,7 +30,7 @@ import Testing
   }
 
   private static func payload(_ number: Int) -> [UInt8] {
-    [UInt8](repeating: UInt8(number), count: number % 50 == 49 ? 5_000 : 1 + number)
+    [UInt8](repeating: UInt8(number), count: number % 50 == 49 ? 5_000 : 1 + 4 * number)
   }
 
   private static func begin(
@@ -68,7 +68,7 @@ import Testing
   @Test("each request gets its own reply, also through a small window", arguments: [false, true], [0, 1])
   func replies(isInline: Bool, receiver: Int) async throws {
     try await withCluster(2) { configuration in
-      configuration.messaging.receiveLimit = 20_000
+      configuration.messaging.receiveLimit = 64 << 10
     } test: { cluster in
       // Credit that a round failed to return would stall a later one.
       for _ in 0..<5 {
