@@ -54,7 +54,8 @@ extension OutageFieldTests {
             network.signal("w\(number)", number % 2 == 0 ? SIGTERM : SIGKILL)
             try startWorker(count + number)
           }
-          #expect(try await network.ending(of: name) == .success)
+          let ending = try await network.ending(of: name)
+          #expect(ending == .success, "\(network.log(of: name).suffix(4_000))")
           #expect(voters(at: other, in: network) == Self.servers)
           try startServer(name, in: network, ["--role", "server"])
         }

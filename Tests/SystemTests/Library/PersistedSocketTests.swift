@@ -36,10 +36,13 @@ import Testing
     try await withThrowingTaskGroup(of: Void.self) { group in
       for number in 0..<200 {
         group.addTask {
-          if number % 10 == 0 {
-            await #expect(throws: Refused.self) { try await counter.add(0) }
-          } else {
-            _ = try await counter.add(1)
+          // The last update waits for all others, which can take over the default timeout on a busy machine.
+          try await cluster.systems[0].withCalls(timeout: .seconds(120)) {
+            if number % 10 == 0 {
+              await #expect(throws: Refused.self) { try await counter.add(0) }
+            } else {
+              _ = try await counter.add(1)
+            }
           }
         }
       }
