@@ -269,7 +269,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       path: "Tests/SystemTests/Field",
       exclude: [
         "consul", "s3", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",
-        "GRPC/operations",
+        "GRPC/operations", "GRPC/stops",
       ].map {
         "\($0).py"
       } + ["alerts.yaml"]),

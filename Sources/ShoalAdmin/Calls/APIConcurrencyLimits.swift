@@ -71,9 +71,10 @@ package final class APIConcurrencyLimits: Sendable {
         "rejecting API requests: too many in flight",
         metadata: ["kind": "\(kind.rawValue)", "limit": "\(limiter.limit)"])
     }
+    let queue = kind == .ordinary ? ", and the queue is full or too slow" : ""
     throw AdminFailure(
       .unavailable,
-      "\(limiter.limit) \(kind.rawValue) are in flight, which is the limit; retry, or use another agent.")
+      "\(limiter.limit) \(kind.rawValue) are in flight, which is the limit\(queue); retry, or use another agent.")
   }
 }
 #endif

@@ -4,14 +4,30 @@ import Logging
 import NIOCore
 import NIOSSL
 import Shoal
+import Synchronization
 
 /// A connection to the HTTP API: HTTP, over TLS where the server has a certificate.
 struct AdminChannel: ServerChildChannel {
-  struct Value: ServerChildChannelValue {
+  final class Value: ServerChildChannelValue {
     let http: HTTP1Channel.Value
     let connection: ClientConnection
+    let isHandled = Atomic(false)
 
     var channel: any Channel { http.channel }
+
+    init(_ http: HTTP1Channel.Value) throws {
+      self.http = http
+      do { connection = try ClientConnection(of: http.channel) } catch {
+        Self.close(http)
+        throw error
+      }
+    }
+
+    /// A stopping server drops the connections that it has just accepted.
+    deinit { if !isHandled.load(ordering: .relaxed) { Self.close(http) } }
+
+    /// Closes an unused connection. SwiftNIO traps if one is released otherwise.
+    private static func close(_ http: HTTP1Channel.Value) { Task { try? await http.executeThenClose { _, _ in } } }
   }
 
   let http: HTTP1Channel
@@ -20,13 +36,12 @@ struct AdminChannel: ServerChildChannel {
   func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
     channel.eventLoop.makeCompletedFuture {
       if let tls { try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: tls.current.context)) }
-    }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { value in
-      Value(http: value, connection: try ClientConnection(of: channel))
-    }
+    }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { try Value($0) }
   }
 
   /// Answers requests on the connection's own thread. Switching threads would cost more than most requests do.
   func handle(value: Value, logger: Logger) async {
+    value.isHandled.store(true, ordering: .relaxed)
     await withTaskExecutorPreference(LoopExecutor(value.channel.eventLoop, afterwards: nil)) {
       await ClientConnection.$current.withValue(value.connection) {
         await http.handle(value: value.http, logger: logger)

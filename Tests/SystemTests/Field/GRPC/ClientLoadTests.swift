@@ -19,6 +19,15 @@ extension LoadTests {
       }
     }
 
+    @Test("an agent that is stopped while clients connect ends with status 0")
+    func stops() async throws {
+      try await withFolder { folder in
+        _ = try await PythonProgram.run(
+          try ProjectFile.text("Tests/SystemTests/Field/GRPC/stops.py"), in: folder,
+          environment: ["SHOAL_TEST_PROGRAM": BuiltPrograms.shoal])
+      }
+    }
+
     @Test("odd input to every route and call stops neither /live nor later messages")
     func fuzz() async throws {
       try await withFolder { folder in
