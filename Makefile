@@ -205,8 +205,8 @@ budget: build ## Fail if a message, request or write takes 5 % more instructions
 	.build/release/shoal-bench budget --rounds 1 --hold bench/results/budget.json
 
 diagnosis: shoal-bench ## Grade shoal incident on new random incidents, against its goals.
-	.build/release/shoal-bench diagnose --faults 1 --seed $(FIRST) --expect 'right.mean>=0.95' --expect 'healthy_blamed.mean<=0.01'
-	.build/release/shoal-bench diagnose --faults 2 --seed $(FIRST) --expect 'right.mean>=0.85' --expect 'healthy_blamed.mean<=0.01'
+	.build/release/shoal-bench diagnose --faults 1 --seed $(FIRST) --expect 'right.mean>=0.95' --expect 'healthy_blamed.mean<=0.01' --expect 'silent_differences.max<=0'
+	.build/release/shoal-bench diagnose --faults 2 --seed $(FIRST) --expect 'right.mean>=0.85' --expect 'healthy_blamed.mean<=0.01' --expect 'silent_differences.max<=0'
 
 ageing: test-build ## Check that members stop growing amid ever new names, over two days of virtual time. Takes an hour.
 	SHOAL_AGEING_HOURS=24 .ci/test $(TEST) -- --filter AgeingTests
