@@ -7,83 +7,7 @@ import Synchronization
 /// Messages that must stay in order form a flow. Each flow has a queue, which one task at a time empties. Requests are
 /// answered concurrently, outside the queues.
 final class MessageReceiver: Sendable {
-  struct Item: Sendable {
-    let message: Message
-    let origin: MessengerEvent.Origin
-  }
-
-  /// A publication that is ready for its handler. `cost` is the room that it takes up in the flow-control window of its
-  /// sender.
-  struct Published: Sendable {
-    let publication: Publication
-    var missed: UInt64 = 0
-    /// The number of the publisher's previous publication that this member has got in the topic; 0 if it is unknown.
-    var previous: UInt64 = 0
-    let cost: Int
-    let origin: MessengerEvent.Origin?
-  }
-
-  enum Work: Sendable {
-    case message(Item)
-    // `indirect` keeps values of this enum small, because a publication is far larger than the other cases.
-    indirect case published(Published)
-    case orderBroken(TopicPosition)
-    indirect case gap(TopicGap)
-    /// The publications that wait in `SlowSubscriberBuffers`.
-    indirect case buffered(Flow)
-
-    fileprivate var gap: TopicGap? { if case .gap(let gap) = self { gap } else { nil } }
-
-    fileprivate var request: Item? {
-      if case .message(let item) = self, item.message.kind == .request { item } else { nil }
-    }
-  }
-
-  /// Received messages in order, grouped into runs of messages that are handled one at a time.
-  struct Arrivals {
-    fileprivate var runs: [(flow: Flow, hasRequests: Bool, works: [Work])] = []
-
-    var isEmpty: Bool { runs.isEmpty }
-
-    mutating func append(_ work: Work) {
-      let (flow, isRequest) = (Flow(work), work.request != nil)
-      if let last = runs.indices.last, runs[last].flow == flow {
-        runs[last].hasRequests = runs[last].hasRequests || isRequest
-        runs[last].works.append(work)
-      } else {
-        runs.append((flow, isRequest, [work]))
-      }
-    }
-  }
-
-  /// A sequence of messages that are handled one at a time.
-  enum Flow: Hashable {
-    case lane(NodeID, MessageLane)
-    case publisher(NodeID, Topic)
-    /// The publications of all members to one causal topic, because its order covers all publishers.
-    case topic(Topic)
-    /// The publications to all topics of order `.total`, because these topics share one order.
-    case ordered
-    case gaps
-
-    init(_ work: Work) {
-      switch work {
-      case .message(let item): self = .lane(item.origin.peer, item.origin.lane)
-      case .published(let published):
-        let topic = published.publication.topic
-        switch topic.order {
-        case .fifo, .latest: self = .publisher(published.publication.key.publisher, topic)
-        case .causal: self = .topic(topic)
-        case .total: self = .ordered
-        }
-      case .orderBroken: self = .ordered
-      case .gap: self = .gaps
-      case .buffered(let flow): self = flow
-      }
-    }
-  }
-
-  private struct Asked: Hashable, Comparable {
+  struct Asked: Hashable, Comparable {
     let peer: NodeID
     let number: UInt64
 
@@ -98,14 +22,14 @@ final class MessageReceiver: Sendable {
   }
 
   /// The progress of the answer to a request.
-  private enum Answering {
+  enum Answering {
     case waiting
     case running(Task<Void, Never>)
     /// The caller stopped waiting before the handler began.
     case abandoned
   }
 
-  private struct State {
+  struct State {
     /// Messages that wait for their handlers, by flow (ordered queue). A flow has an entry only while a task handles
     /// its messages.
     var queues: [Flow: [Work]] = [:]
@@ -164,7 +88,7 @@ final class MessageReceiver: Sendable {
     }
   }
 
-  private let state = Mutex(State())
+  let state = Mutex(State())
   let nodeID: NodeID
   let gaps = TopicGaps()
   /// Publications that could not be decoded. Publications that wait in a queue report these gaps too.
@@ -183,8 +107,6 @@ final class MessageReceiver: Sendable {
   /// Bytes of messages that a flow (an ordered queue) handles before it reports them as handled. The report lets their
   /// senders send more.
   private static let reportBytes = 65_536
-  /// Time for which an inline handler may run. A longer run is logged.
-  static let inlineLimit = Nanoseconds.milliseconds(50)
 
   init(
     nodeID: NodeID, handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger,
@@ -250,79 +172,6 @@ final class MessageReceiver: Sendable {
     work.request.map { handlers.requestHandler($0.message.name)?.answersWhileLeaving != true } ?? false
   }
 
-  /// Takes a request, or a batch of requests. An inline handler answers them at once, unless they would overtake earlier
-  /// messages. Call it on the event loop.
-  ///
-  /// - Parameter arrivals: the messages before these requests. The requests join them if they need tasks.
-  func take(requests item: Item, after arrivals: inout Arrivals) {
-    if let handler = handlers.requestHandler(item.message.name), let inline = handler.quick, !tracing.isActive {
-      if !arrivals.isEmpty { take(exchange(&arrivals, with: Arrivals())) }
-      let (isFree, node) = state.withLock { state in
-        state.isAnsweringInline =
-          (!state.isLeaving || handler.answersWhileLeaving)
-          && state.queues.index(forKey: .lane(item.origin.peer, item.origin.lane)) == nil
-        return (state.isAnsweringInline, state.node)
-      }
-      if isFree { return answerAtOnce(item, by: inline, at: node) }
-    }
-    guard item.message.isBatch else { return arrivals.append(.message(item)) }
-    for request in item.message.unpacked { arrivals.append(.message(Item(message: request, origin: item.origin))) }
-  }
-
-  /// Calls an inline handler for each request of an item, and submits the replies.
-  private func answerAtOnce(
-    _ item: Item, by handler: (ReceivedMessage) throws -> [UInt8], at node: (any MessageHandlerNode)?
-  ) {
-    let (batch, start) = (item.message, gate.runtime.monotonic)
-    let timeout = Duration.milliseconds(Int64(batch.timeoutMilliseconds))
-    var (bytes, cost) = ([UInt8](), batch.cost)
-    for place in 0..<batch.count where !handlers.isStopped {
-      batch.read(place, into: &bytes)
-      let identifiers = batch.identifiers(at: place)
-      let (number, correlation) = (identifiers.number, identifiers.correlation)
-      let message = ReceivedMessage(
-        bytes, id: MessageID(sender: item.origin.peer, number: number), name: batch.name, correlation: correlation,
-        timeout: timeout, node: node)
-      let (kind, answer) = ReceivedMessage.$currentCorrelation.withValue(correlation) {
-        do { return (MessageKind.reply, try handler(message)) } catch {
-          return (.failure, failure(message, error).bytes)
-        }
-      }
-      let draft = MessageGate.Draft(
-        kind: kind, peer: item.origin.peer, lane: .replies, correlation: correlation, request: number, payload: answer)
-      guard (try? gate.submit(draft)) == nil else { continue }
-      let request = Message(.request, number: number, correlation: correlation, payload: bytes)
-      cost -= request.cost
-      replyWhenThereIsRoom(to: Item(message: request, origin: item.origin), kind, answer)
-    }
-    if cost > 0 { gate.report(MessageGate.Handled(consumed: [(item.origin, cost)])) }
-    let waiters = state.withLock { state in
-      state.isAnsweringInline = false
-      return state.takeWaiters()
-    }
-    for waiter in waiters { waiter.resume() }
-    noteInlineHandler(batch.name, calls: batch.count, took: gate.runtime.monotonic.since(start))
-  }
-
-  /// Sends a reply that the outbox has refused. The request stays in its sender's flow-control window meanwhile.
-  private func replyWhenThereIsRoom(to request: Item, _ kind: MessageKind, _ answer: [UInt8]) {
-    state.withLock { $0.requests[Asked(request)] = .waiting }
-    gate.runtime.task {
-      await self.reply(to: request, kind, answer)
-      self.ended(Asked(request))
-    }
-  }
-
-  /// Names an inline handler that has blocked the event loop, once a minute for each name.
-  private func noteInlineHandler(_ name: String, calls: Int, took time: Nanoseconds) {
-    guard time > Self.inlineLimit else { return }
-    let now = gate.runtime.monotonic
-    guard state.withLock({ $0.logLimiter.admit("inline \(name)", at: now) }) != nil else { return }
-    logger.warning(
-      "an inline handler has blocked the event loop; register it with onRequest instead",
-      metadata: ["name": "\(name)", "calls": "\(calls)", "milliseconds": "\(time / .milliseconds(1))"])
-  }
-
   /// Whether the current task handles a message that this member has sent to itself.
   var isHandlingOwnMessage: Bool {
     let task = TaskIdentity.current
@@ -342,44 +191,6 @@ final class MessageReceiver: Sendable {
     return Set(names).sorted()
   }
 
-  /// Refuses new requests, and waits until the handlers have finished all earlier work, for at most `limit`. It does not
-  /// wait for a handler or subscription that runs in `task`.
-  func finish(within limit: Duration, for task: TaskIdentity) async {
-    handlers.clientTopics.close()
-    handlers.finishLoops(of: task)
-    let isInRequest = state.withLock { state in
-      state.isLeaving = true
-      // The task of each queue is handling one batch of messages now. It must handle one more: the messages that wait
-      // behind them.
-      state.unfinished = state.queues.filter { state.batches[$0.key]?.task != task }.mapValues { _ in 1 }
-      let own = state.requests.first { if case .running(let one) = $1 { TaskIdentity(one) == task } else { false } }
-      return own.map { state.requests.removeValue(forKey: $0.key) } != nil
-    }
-    if isInRequest {
-      logger.error("deadlock: a request handler awaits leave(), so its reply is never sent; call leave() in a new Task")
-    }
-    await gate.runtime.clock.limit(to: limit) { await self.waitUntilFinished() }
-  }
-
-  private func waitUntilFinished() async {
-    let number = state.withLock { state in
-      state.nextWaiter += 1
-      return state.nextWaiter
-    }
-    await withTaskCancellationHandler {
-      await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-        let waits = state.withLock { state in
-          guard !state.isFinished, !Task.isCancelled else { return false }
-          state.waiters[number] = continuation
-          return true
-        }
-        if !waits { continuation.resume() }
-      }
-    } onCancel: {
-      state.withLock { $0.waiters.removeValue(forKey: number) }?.resume()
-    }
-  }
-
   /// Cancels the handler of a request whose caller no longer waits.
   func cancel(_ number: UInt64, from peer: NodeID) {
     let asked = Asked(peer: peer, number: number)
@@ -392,43 +203,6 @@ final class MessageReceiver: Sendable {
       return nil
     }
     task?.cancel()
-  }
-
-  /// Notes that the current task, which may be a handler, asks for the stop. It is neither cancelled nor awaited.
-  ///
-  /// - Parameter end: until when running handlers of one-way messages and publications may go on; nil for no time.
-  func expectStop(gracefullyUntil end: Instant?) {
-    state.withLock { state in
-      if !handlers.isStopped { state.stoppers.insert(.current) }
-      state.graceEnd = end
-    }
-  }
-
-  /// Cancels the handlers and drops waiting work, because this member has stopped.
-  func stop() {
-    handlers.stop()
-    let (tasks, waiters) = state.withLock { state in
-      func others(_ tasks: [Task<Void, Never>]) -> [Task<Void, Never>] {
-        tasks.filter { !state.stoppers.contains(TaskIdentity($0)) }
-      }
-      let flows = others(state.tasks.sorted { "\($0.key)" < "\($1.key)" }.map(\.value))
-      let requests = others(
-        state.requests.valuesInOrder.compactMap { if case .running(let task) = $0 { task } else { nil } })
-      state.remaining += flows + requests
-      (state.queues, state.tasks, state.requests, state.unfinished, state.node) = ([:], [:], [:], [:], nil)
-      return (requests + (state.graceEnd == nil ? flows : []), exchange(&state.waiters, with: [:]).valuesInOrder)
-    }
-    for task in tasks { task.cancel() }
-    for waiter in waiters { waiter.resume() }
-    buffers.removeAll()
-  }
-
-  /// After the stop, lets running handlers use the rest of a graceful stop's time. Then cancels and returns them.
-  func cancelRemaining() async -> [Task<Void, Never>] {
-    let (tasks, end) = state.withLock { ($0.remaining.filter { TaskIdentity($0) != .current }, $0.graceEnd) }
-    await gate.runtime.wait(for: tasks, within: .nanoseconds(end?.since(gate.runtime.monotonic) ?? 0))
-    for task in tasks { task.cancel() }
-    return tasks
   }
 
   // MARK: Handling queued messages, and answering requests
@@ -484,7 +258,7 @@ final class MessageReceiver: Sendable {
 
   var node: (any MessageHandlerNode)? { state.withLock(\.node) }
 
-  private func ended(_ asked: Asked, cost: Int = 0) {
+  func ended(_ asked: Asked, cost: Int = 0) {
     let waiters = state.withLock { state in
       state.runningCost -= cost
       state.requests[asked] = nil
