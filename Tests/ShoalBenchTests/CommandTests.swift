@@ -66,16 +66,34 @@ import Testing
     #expect(Set(SeriesEntry.results.map(\.name)).count == SeriesEntry.results.count)
   }
 
-  @Test("RESULTS.md is what the goals and the kept reports give, and all of these come from a quiet machine")
+  @Test("the pages of results are what the goals and the kept reports give, and all reports come from a quiet machine")
   func published() throws {
     let folder = "\(ProjectFile.root)/bench/results"
-    for file in try FileManager.default.contentsOfDirectory(atPath: folder) {
-      #expect(SeriesEntry.results.contains { "\($0.name).json" == file }, "the page leaves out \(file)")
+    for file in try FileManager.default.contentsOfDirectory(atPath: folder)
+    where ![ReportsPage.fileName, ResultsPage.templateName].contains(file) {
+      #expect(SeriesEntry.results.contains { "\($0.name).json" == file }, "the pages leave out \(file)")
       #expect(try Report(path: "\(folder)/\(file)").flaw == nil)
     }
-    let page = try ProjectFile.text("bench/RESULTS.md")
-    #expect(try ResultsPage(folder: folder).text == page, "write it again: make bench ARGS=\"results --only none\"")
-    #expect(page.replacing(/```[^`]*```|`[^`]*`/, with: "").matches(of: /\w+_\w+/).map(\.0) == [])
+    let results = try SavedResults(folder: folder)
+    let template = try ProjectFile.text("bench/results/\(ResultsPage.templateName)")
+    let pages = [
+      ("bench/RESULTS.md", try ResultsPage.text(of: template, from: results)),
+      ("bench/results/\(ReportsPage.fileName)", ReportsPage(results).text),
+    ]
+    for (path, text) in pages {
+      let isCurrent = try ProjectFile.text(path) == text
+      #expect(isCurrent, "write \(path) again: make bench ARGS=\"results --only none\"")
+      let prose = text.replacing(/```[^`]*```|`[^`]*`|\]\([^)]*\)/, with: "")
+      #expect(prose.matches(of: /\w+_\w+/).map(\.0) == [])
+    }
+  }
+
+  @Test("RESULTS.md shows each figure once, and lists every missed goal")
+  func complete() throws {
+    let template = try ProjectFile.text("bench/results/\(ResultsPage.templateName)")
+    let figures = template.matches(of: /\{\{(?!commands|missed)[^}]*\}\}/).map(\.0)
+    #expect(Dictionary(grouping: figures) { $0 }.filter { $0.value.count > 1 }.map(\.key) == [])
+    #expect(template.contains("{{missed}}"))
   }
 
   private static func report(_ scenario: String, _ metric: String, _ value: String, unit: String = "1") -> Data {

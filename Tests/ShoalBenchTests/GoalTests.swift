@@ -48,12 +48,11 @@ import Testing
     let json = try reports[Self.join]?.json
     try await withFolder { folder in
       try json?.write(to: URL(fileURLWithPath: "\(folder)/\(Self.join).json"))
-      let parts = try ResultsPage(folder: folder).text.components(separatedBy: "## Goals that are met")
-      let lines = parts[cells.contains("| met") ? 1 : 0].components(separatedBy: "\n")
-      let row = lines.first { $0.contains("2,000 real members") } ?? ""
+      let page = try ReportsPage(SavedResults(folder: folder)).text
+      let row = page.split(separator: "\n").first { $0.contains("2,000 real members") } ?? ""
       #expect(row.hasSuffix("| \(cells) |"))
       let unmeasured = try Goal.all.count - (json == nil ? 0 : 1)
-      #expect(parts[0].ranges(of: "| not measured |").count == unmeasured)
+      #expect(page.ranges(of: "| not measured |").count == unmeasured)
     }
   }
 

@@ -32,6 +32,12 @@ package struct Goal: Decodable, Sendable {
   /// Number of separate runs that must meet a goal. A saved report keeps this number, and drops the oldest run.
   static let requiredRuns = 3
 
+  /// The name of the report that has the goal's figure.
+  var source: String? { command == nil ? report : Self.simulatedReport }
+
+  /// Whether the goal is measured in virtual time. A goal without a command says so in its title.
+  package var isSimulated: Bool { command != nil || title.hasPrefix("simulated") }
+
   var metricName: String { String(bound.prefix { $0 != "." }) }
 
   /// The statistic that the goal bounds, such as `p50`.
@@ -54,6 +60,9 @@ package struct Goal: Decodable, Sendable {
 
     package let goal: Goal
     package let outcome: Outcome
+    let expectation: Expectation
+    /// The goal's value in each run, oldest first; nil in a run where the awaited event did not happen.
+    let values: [Double?]
     /// The title, the figure, the bound, the result of each run and the outcome.
     let cells: [String]
 
@@ -62,13 +71,16 @@ package struct Goal: Decodable, Sendable {
 
   /// Compares the goal with its runs in reports, which are given by name.
   package func verdict(in reports: [String: Report]) throws -> Verdict {
-    let source = (command == nil ? report : Self.simulatedReport).flatMap { reports[$0] }
+    let source = self.source.flatMap { reports[$0] }
     let metric = Metric(metricName, over == nil ? source?.metrics[key]?.unit ?? unit ?? "1" : "1")
     let expectation = try Expectation(bound, among: [metric])
-    let subject = [title, figure ?? expectation.title, expectation.boundText]
+    // The goals for build times name release 0.5.0 by its commit.
+    let words = figure?.replacing(BuildCommand.reference, with: "0.5.0")
+    let subject = [title, words ?? expectation.title, expectation.boundText]
     let values: [Double?] = source.map { runs(in: $0) } ?? []
     guard let source, !values.isEmpty else {
-      return Verdict(goal: self, outcome: .notMeasured, cells: subject + ["-", Verdict.Outcome.notMeasured.rawValue])
+      let cells = subject + ["-", Verdict.Outcome.notMeasured.rawValue]
+      return Verdict(goal: self, outcome: .notMeasured, expectation: expectation, values: [], cells: cells)
     }
     let hasEnoughRuns = source.isSimulated || values.count >= Self.requiredRuns
     let isMissed = values.contains { !expectation.isMet(byValue: $0) }
@@ -76,7 +88,8 @@ package struct Goal: Decodable, Sendable {
     let results = values.map { value in value.map { ChartTextFormatter.figure($0, unit: metric.unit) } ?? "never" }
     let state = outcome == .unconfirmed ? "\(values.count) of \(Self.requiredRuns) runs" : outcome.rawValue
     let release = source.version == ShoalVersion.current ? "" : " in \(source.version)"
-    return Verdict(goal: self, outcome: outcome, cells: subject + [results.joined(separator: "; "), state + release])
+    let cells = subject + [results.joined(separator: "; "), state + release]
+    return Verdict(goal: self, outcome: outcome, expectation: expectation, values: values, cells: cells)
   }
 
   /// Saves a new run under a name. The new report takes over the earlier runs of its goals, if they are of its release.

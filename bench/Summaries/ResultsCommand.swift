@@ -16,6 +16,11 @@ package struct SeriesEntry: Sendable {
     self.command = command
   }
 
+  /// The anchor of the entry's section in `ReportsPage`.
+  var anchor: String {
+    title.lowercased().replacing(" ", with: "-").filter { $0.isLetter || $0.isNumber || $0 == "-" }
+  }
+
   /// Runs the command as a process of its own, shows its messages, and returns its report.
   func run(_ number: Int, of count: Int, say: (String) -> Void = Terminal.say) throws -> Report {
     say("\n\(number) of \(count): \(title)\n  shoal-bench \(command)")
@@ -71,16 +76,20 @@ struct ResultsCommand: ParsableCommand {
       Example: shoal-bench results --only join-1000
       """)
 
-  @Option(help: "The folder that keeps the reports; the page is RESULTS.md beside it.")
+  @Option(
+    help: """
+      The folder that keeps the reports, and their tables in README.md. \
+      If it has the template RESULTS.md.in, RESULTS.md is written beside the folder.
+      """)
   var folder = "bench/results"
 
   @Option(
     help:
-      "Measure only the reports with this name prefix, even if they exist; none only rewrites the page. May be repeated."
+      "Measure only the reports with this name prefix, even if they exist; none only rewrites the pages. May be repeated."
   )
   var only: [String] = []
 
-  /// The measurements, in the order of the page. Those with one title share a section.
+  /// The measurements, in the order of `ReportsPage`. Those with one title share a section.
   static let entries: [SeriesEntry] =
     [
       SeriesEntry("memberlist-100", "100 real members beside memberlist", "compare memberlist --nodes 100 --pairs 3"),
@@ -189,10 +198,11 @@ struct ResultsCommand: ParsableCommand {
         let report = try entry.run(number + 1, of: due.count)
         if let flaw = report.flaw { throw StepFailure(flaw) }
         try save(report, as: entry)
-        try writePage()
+        // A mistake in the template must not end hours of measuring. The last call reports it.
+        try? writePages()
       } catch let failure as StepFailure { flawed.append("\(entry.name) was not saved. \(failure)") }
     }
-    try writePage()
+    try writePages()
     guard flawed.isEmpty else {
       throw StepFailure((flawed + ["Measure again on a quiet machine, with --only NAME."]).joined(separator: "\n"))
     }
@@ -210,8 +220,13 @@ struct ResultsCommand: ParsableCommand {
     try Terminal.write((reports[entry.name] ?? report).json, to: path(entry))
   }
 
-  private func writePage() throws {
-    try Terminal.write(Data(try ResultsPage(folder: folder).text.utf8), to: ResultsPage.path(beside: folder))
+  private func writePages() throws {
+    let results = try SavedResults(folder: folder)
+    try Terminal.write(Data(ReportsPage(results).text.utf8), to: "\(folder)/\(ReportsPage.fileName)")
+    guard let template = FileManager.default.contents(atPath: "\(folder)/\(ResultsPage.templateName)") else { return }
+    let page = try ResultsPage.text(of: String(decoding: template, as: UTF8.self), from: results)
+    let path = URL(fileURLWithPath: folder).deletingLastPathComponent().path + "/RESULTS.md"
+    try Terminal.write(Data(page.utf8), to: path)
   }
 }
 #endif

@@ -2,121 +2,137 @@
 import Foundation
 import ShoalCharts
 
-/// RESULTS.md: every goal beside its result, then the reports that a folder keeps, and last the notes of its authors.
+/// RESULTS.md: a template in Markdown, whose placeholders are filled in from the saved reports.
+///
+/// | placeholder | becomes |
+/// |---|---|
+/// | `{{REPORT METRIC}}` | the median of a metric; `METRIC.max`, `.mean` or `.p99` choose another statistic |
+/// | `{{table REPORT ROW; ROW}}` | these rows of the report's own table, or all rows if none is named |
+/// | `{{commands}}` | the command, release and machine of each report used since the last `{{commands}}` |
+/// | `{{missed PREFIX PREFIX}}` | the missed goals whose `REPORT/BOUND` begins with a prefix |
+/// | `{{missed}}` | the missed goals that the page has not listed yet |
+/// | `{{counts}}` | the numbers of real and of simulated goals, by outcome |
 package struct ResultsPage {
-  private var reports: [String: Report] = [:]
+  /// The name of the template in the folder of the reports.
+  package static let templateName = "RESULTS.md.in"
 
-  /// The end of the present page, which is written by hand.
-  private let notes: Substring
+  private let results: SavedResults
+  /// The entries whose figures the page has used since the last list of commands.
+  private var sources: [SeriesEntry] = []
+  /// The figures that the page shows so far, as `REPORT/METRIC.STATISTIC`.
+  private var shown: Set<String> = []
+  /// The missed goals that the page has not listed yet.
+  private var unlisted: [Goal.Verdict]
 
-  /// The path of the page for a folder of reports.
-  static func path(beside folder: String) -> String {
-    URL(fileURLWithPath: folder).deletingLastPathComponent().path + "/RESULTS.md"
+  /// Fills in a template. A figure of a report that is not saved yet becomes a dash.
+  ///
+  /// - Throws: `StepFailure` if a placeholder names an unknown report, metric or row.
+  package static func text(of template: String, from results: SavedResults) throws -> String {
+    var page = ResultsPage(results: results, unlisted: results.verdicts.filter { $0.outcome == .missed })
+    let text = try template.replacing(/\{\{([^ }]+) ?([^}]*)\}\}/) { try page.fill(String($0.1), String($0.2)) }
+    // A list without goals leaves blank lines.
+    return text.replacing(/\n{3,}/, with: "\n\n").trimmingCharacters(in: .newlines) + "\n"
   }
 
-  package init(folder: String) throws {
-    let page = (try? String(contentsOfFile: Self.path(beside: folder), encoding: .utf8)) ?? ""
-    notes = page.range(of: "\n## About these figures\n").map { page[$0.lowerBound...] } ?? ""
-    for entry in SeriesEntry.results where FileManager.default.fileExists(atPath: "\(folder)/\(entry.name).json") {
-      reports[entry.name] = try Report(path: "\(folder)/\(entry.name).json")
+  private mutating func fill(_ word: String, _ rest: String) throws -> String {
+    switch word {
+    case "table": try table(rest)
+    case "commands": commands()
+    case "missed": missed(rest.split(separator: " "))
+    case "counts": counts
+    default: try figure(rest, of: word)
     }
   }
 
-  package var text: String {
-    get throws {
-      let verdicts = try Goal.all.map { try $0.verdict(in: reports) }
-      func all(_ outcome: Goal.Verdict.Outcome) -> [Goal.Verdict] { verdicts.filter { $0.outcome == outcome } }
-      let (met, missed, unconfirmed, unmeasured) = (all(.met), all(.missed), all(.unconfirmed), all(.notMeasured))
-      let unmet = missed + unconfirmed + unmeasured
-      return """
-        # Results
-
-        `make bench-full` measures these figures and writes this page from [goals.json](goals.json) and the reports in \
-        [results](results). The [notes at its end](#about-these-figures) are written by hand, and explain the method.
-
-        ## Goals that are not met
-
-        A goal is met when the latest three separate runs meet it, and missed when one of them misses it. A simulated \
-        goal needs one run, because every repetition gives the same figure. The results are listed oldest first.
-
-        \(unmet.count) of \(verdicts.count) goals are not met: \(missed.count) missed, \(unconfirmed.count) with too few \
-        runs, and \(unmeasured.count) not measured. \
-        [What limits the figures](#what-limits-the-figures) has what is known about the causes.
-
-        \(table(unmet))
-        ## Goals that are met
-
-        The goals of `make goals` are under [Simulated clusters](#simulated-clusters).
-
-        \(table(met.filter { $0.goal.command == nil }))\(sections(simulated: verdicts.filter { $0.goal.command != nil }))\(notes)
-        """
+  /// Returns a saved report, and notes it for the next list of commands.
+  private mutating func use(_ name: String) throws -> Report? {
+    guard let entry = SeriesEntry.results.first(where: { $0.name == name }) else {
+      throw StepFailure("\(Self.templateName) names the unknown report '\(name)'.")
     }
+    if !sources.contains(where: { $0.name == name }) { sources.append(entry) }
+    return results.reports[name]
   }
 
-  /// A table of goals, whose titles lead to their measurements.
-  private func table(_ verdicts: [Goal.Verdict]) -> String {
-    let rows = verdicts.map { verdict in
-      let (goal, isSimulated) = (verdict.goal, verdict.goal.command != nil)
-      let title = (isSimulated ? "simulated: " : "") + goal.title
-      let name = isSimulated ? Goal.simulatedReport : goal.report
-      let entry = SeriesEntry.results.first { $0.name == name && reports[$0.name] != nil }
-      return [entry.map { "[\(title)](#\(Self.anchor($0.title)))" } ?? title] + verdict.cells.dropFirst()
+  private mutating func figure(_ words: String, of name: String) throws -> String {
+    guard let report = try use(name) else { return "-" }
+    let statistic = Figures.names.first { words.hasSuffix(".\($0)") }
+    let metric = statistic.map { String(words.dropLast($0.count + 1)) } ?? words
+    guard let figures = report.metrics[metric] else {
+      throw StepFailure("\(Self.templateName) names the metric '\(metric)', which the report '\(name)' lacks.")
     }
-    return ChartTextFormatter.markdown([Goal.Verdict.head] + rows)
+    shown.insert("\(name)/\(metric).\(statistic ?? "p50")")
+    return Self.rounded(figures[statistic ?? "p50"], unit: figures.unit)
   }
 
-  /// What the compared systems guarantee, and how to read a report, by its name.
-  private static let terms = [
-    "memberlist-100": """
-    Both systems encrypt, probe one member a second, and use their LAN defaults. With 100 members, Shoal's suspicion \
-    timeout is 2 s, and that of memberlist is 8 s.
-    """,
-    "memberlist-timeouts": """
-    Shoal's default timeout is 2 s, and that of memberlist is 8 s. With 2 s, memberlist does not wait for other members \
-    to confirm a suspicion. A member counts as declared dead if one member with a network declares it, \
-    whether or not it was cut off itself.
-    """,
-    "memberlist-1000": "A system that has not converged after two minutes shows as never.",
-    "store": "Each figure about a fault is from a single run.",
-    "api": """
-    Clients and servers share one machine. 64 clients call one of three servers, with values of 100 B. etcd is called \
-    at its leader, and syncs each write to disk; its HTTP API is a JSON gateway to gRPC. The CPU time is that of one call.
-    """,
-    "budget": """
-    Each figure covers all members: two for messages and requests, and four for writes, of which 64 are in flight. \
-    Valgrind counts instructions and system calls. It runs one thread at a time, so its batches differ from those of the \
-    other figures. The layer C library includes `malloc`, `memcpy`, and BoringSSL's functions without a prefix.
-    """,
-    "message": """
-    Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
-    after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \
-    and counts the messages on its event loop.
-    """,
-  ]
-
-  private static func anchor(_ title: String) -> String {
-    title.lowercased().replacing(" ", with: "-").filter { $0.isLetter || $0.isNumber || $0 == "-" }
+  private mutating func table(_ words: String) throws -> String {
+    let name = String(words.prefix { $0 != " " })
+    guard let lines = try use(name)?.markdown?.split(separator: "\n") else { return "" }
+    let rows = try words.dropFirst(name.count + 1).split(separator: "; ").map { title in
+      guard let row = lines.first(where: { $0.hasPrefix("| \(title) |") }) else {
+        throw StepFailure("\(Self.templateName) names the row '\(title)', which the report '\(name)' lacks.")
+      }
+      return row
+    }
+    return (rows.isEmpty ? lines : lines.prefix(2) + rows).joined(separator: "\n")
   }
 
-  private func sections(simulated: [Goal.Verdict]) -> String {
-    var (text, title) = ("", "")
-    for entry in SeriesEntry.results {
-      guard let report = reports[entry.name] else { continue }
-      if entry.title != title { text += "\n## \(entry.title)\n" }
-      title = entry.title
-      let place = report.isSimulated ? "simulated" : nil
-      let facts = [
-        "`\(report.command ?? entry.command)`", place, report.machine, "Shoal \(report.version)", report.date,
-      ]
-      let rows =
-        entry.name == Goal.simulatedReport
-        ? [Goal.Verdict.head + ["command"]] + simulated.map { $0.cells + ["`shoal-bench \($0.goal.command ?? "")`"] }
-        : report.titledRows
-      let body = (report.markdown ?? ChartTextFormatter.markdown(rows)).trimmingCharacters(in: .newlines)
-      let paragraphs: [String?] = [facts.compactMap(\.self).joined(separator: ", "), Self.terms[entry.name], body]
-      text += paragraphs.compactMap(\.self).map { "\n\($0)\n" }.joined()
+  private mutating func commands() -> String {
+    defer { sources = [] }
+    var lists: [(heading: String, items: String)] = []
+    for entry in sources {
+      guard let report = results.reports[entry.name] else { continue }
+      let release = "Shoal \(report.version)"
+      let heading = report.isSimulated ? "Simulated with \(release):" : "Measured with \(release) on \(report.machine):"
+      let item = "\n- [`\(report.command ?? entry.command)`](results/\(ReportsPage.fileName)#\(entry.anchor))"
+      if let place = lists.firstIndex(where: { $0.heading == heading }) {
+        lists[place].items += item
+      } else {
+        lists.append((heading, item))
+      }
     }
-    return text
+    return lists.map { "\($0.heading)\n\($0.items)" }.joined(separator: "\n\n")
+  }
+
+  private mutating func missed(_ prefixes: [Substring]) -> String {
+    func isChosen(_ verdict: Goal.Verdict) -> Bool {
+      prefixes.isEmpty || prefixes.contains { "\(verdict.goal.source ?? "")/\(verdict.goal.bound)".hasPrefix($0) }
+    }
+    let items = unlisted.filter(isChosen).map(item)
+    unlisted.removeAll(where: isChosen)
+    return items.isEmpty
+      ? "" : "**Missed goals**, with the results that the table lacks:\n\n" + items.joined(separator: "\n")
+  }
+
+  /// A missed goal with its bound, and the result of each run. A result that the page shows already is not repeated.
+  private func item(for verdict: Goal.Verdict) -> String {
+    let (goal, expectation) = (verdict.goal, verdict.expectation)
+    let unit = expectation.metric.unit
+    let isShown = goal.over == nil && shown.contains("\(goal.source ?? "")/\(goal.key).\(expectation.figure)")
+    let runs = verdict.values.dropLast(isShown ? 1 : 0).map { Self.rounded($0, unit: unit) }
+    let results = runs.isEmpty ? "" : " \(isShown ? "Earlier runs" : "Measured"): \(runs.joined(separator: "; "))."
+    let bound = "\(expectation.boundText.prefix { $0 != " " }) \(Self.rounded(expectation.bound, unit: unit))"
+    return "- \(goal.title): \(verdict.cells[1]). Goal: \(bound).\(results)"
+  }
+
+  private var counts: String {
+    let outcomes: [Goal.Verdict.Outcome] = [.met, .missed, .unconfirmed, .notMeasured]
+    let rows = [("real", false), ("simulated", true)].map { title, isSimulated in
+      let verdicts = results.verdicts.filter { $0.goal.isSimulated == isSimulated }
+      let counts = [verdicts.count] + outcomes.map { outcome in verdicts.count { $0.outcome == outcome } }
+      return ["[\(title)](results/\(ReportsPage.fileName)#\(title)-goals)"] + counts.map { "\($0)" }
+    }
+    return ChartTextFormatter.markdown([["goals", "all", "met", "missed", "too few runs", "not measured"]] + rows)
+  }
+
+  /// A figure for a reader: three digits of a time, size or rate, and minutes for the length of a build.
+  private static func rounded(_ value: Double?, unit: String) -> String {
+    guard let value, value > 0 else { return ChartTextFormatter.figure(value, unit: unit) }
+    if unit == "s", value >= 120 { return "\(Int((value / 60).rounded())) min" }
+    if unit == "1" {
+      // The usual text of a very small number has an exponent.
+      return value < 1e-4 ? String(format: "%.7f", value).replacing(/0+$/, with: "") : ChartTextFormatter.number(value)
+    }
+    return ChartTextFormatter.short(Double(String(format: "%.3g", value)) ?? value, unit: unit)
   }
 }
 #endif
