@@ -1,5 +1,6 @@
 import Foundation
 import Programs
+import ShoalCore
 import Testing
 
 /// The three machines of OPERATIONS.md, on which the code blocks of the documentation run as written.
@@ -11,12 +12,13 @@ struct OperatedCluster {
 
   let network: FieldNetwork
 
-  /// Starts an agent whenever `systemctl start` writes to the pipe, and answers with the agent's process ID. The agent
-  /// has its host's name, unless the file `name` has another.
+  /// Starts an agent whenever `systemctl start` writes to the pipe, and answers with the agent's process ID. The file
+  /// `name` can give the machine another host name, and `bin/shoal` another release.
   private static let supervisor = """
     echo $$ > ~/supervisor
     while read < ~/pipe; do
-      shoal agent --name "$(cat ~/name 2> /dev/null || basename ~)" --config ~/agent.yaml &
+      name=$(cat ~/name 2> /dev/null || basename ~)
+      PATH=~/bin:$PATH unshare --uts sh -ec "hostname $name; exec shoal agent --config ~/agent.yaml" &
       echo $! > ~/pipe
       wait $! || true
     done
@@ -28,7 +30,7 @@ struct OperatedCluster {
     hostname() { basename ~; }
     systemctl() {
       case $1 in
-        stop) kill "$(cat ~/pid)"; tail -s 0.05 --pid "$(cat ~/pid)" -f /dev/null ;;
+        stop | disable) kill "$(cat ~/pid)"; tail -s 0.05 --pid "$(cat ~/pid)" -f /dev/null ;;
         restart) systemctl stop; systemctl start ;;
         *) echo > ~/pipe; cat ~/pipe > ~/pid
           until curl -sf -m 1 -o /dev/null http://127.0.0.1:7947/v1/self; do
@@ -42,6 +44,21 @@ struct OperatedCluster {
     apt-get() { echo "$@" > ~/installed; }
     export -f systemctl apt-get
     cd
+    """
+
+  /// Further stand-ins for `perform`. Files are really copied, a mounted disk is a link to the folder `disk`, and a
+  /// downgrade installs the last release.
+  private static let machineStandIns = """
+    PATH=~/bin:$PATH
+    scp() { [ "$1" != -p ] || shift; to=${2#*:}; ssh "${2%%:*}" "cd; umask 077; cat > ${to/%\\//\\/${1##*/}}" < "$1"; }
+    chown() { [ -f "$2" ]; }
+    mount() { mkdir -p ~/disk "$2"; mv "$2" "$2.covered"; ln -s ~/disk "$2"; }
+    umount() { rm "$1"; }
+    apt-get() {
+      echo "$@" > ~/installed
+      if [[ $* == *--allow-downgrades* ]]; then mkdir ~/bin; ln -s '\(BuiltPrograms.lastRelease ?? "")' ~/bin/shoal; hash -r; fi
+    }
+    export -f chown apt-get
     """
 
   /// The code blocks of one language in a section of a page, with the paths that they have on these machines.
@@ -64,22 +81,22 @@ struct OperatedCluster {
   static func run(_ body: (OperatedCluster) async throws -> Void) async throws {
     try await FieldNetwork.run { network in
       let cluster = OperatedCluster(network: network)
-      let key = "\(network.folder)/cluster.key"
-      for (number, host) in hosts.enumerated() {
-        try network.addMachine(host, "10.0.0.\(number + 5)")
-        let state = cluster.stateFolder(of: host)
-        try network.on(host, "[ -e \(key) ] || \(BuiltPrograms.shoal) keygen --out \(key)")
-        try network.on(host, "mkdir -p \(state) && cp \(key) \(state) && mkfifo \(network.folder)/\(host)/pipe")
-        try network.startScript(supervisor, on: host, as: host)
-        try cluster.configure(host) { _ in
-          try blocks("yaml", under: "Three machines", in: "operations/OPERATIONS").joined()
-        }
-      }
-      try await cluster.follow("Three machines", in: "operations/OPERATIONS", on: hosts)
+      for (number, host) in hosts.enumerated() { try await cluster.addMachine(host, "10.0.0.\(number + 5)") }
+      try await cluster.perform("Three machines")
       try await cluster.awaitHealth(of: hosts)
       for key in keys { try await cluster.shell("shoal set box \(key) Grüße", on: ["db-1"]) }
       try await body(cluster)
     }
+  }
+
+  /// Adds a machine that has the package, but no key, no configuration file and no running agent.
+  func addMachine(_ host: String, _ address: String) async throws {
+    let home = "\(network.folder)/\(host)"
+    try network.addMachine(host, address)
+    try network.on(host, "mkdir -p \(stateFolder(of: host)) && mkfifo \(home)/pipe")
+    try network.on(host, "touch \(home)/shoal_\(ShoalVersion.current)_amd64.deb")
+    try network.startScript(Self.supervisor, on: host, as: host)
+    try await network.until("\(host) has booted") { network.succeeds("[ -s \(home)/supervisor ]", on: host) }
   }
 
   func stateFolder(of host: String) -> String { "\(network.folder)/\(host)/.local/state/shoal" }
@@ -103,6 +120,28 @@ struct OperatedCluster {
   /// Runs the shell commands of a section on one machine after the other.
   func follow(_ heading: String, in page: String, on hosts: [String]) async throws {
     try await shell(try Self.blocks("sh", under: heading, in: page).joined(), on: hosts)
+  }
+
+  /// Takes the steps of a section on the machines that it names, and compares their output with the page.
+  ///
+  /// - Parameter prepare: is called before each step, to do what the page says in prose.
+  func perform(
+    _ heading: String, in page: String = "OPERATIONS",
+    prepare: (inout Procedure.Step) async throws -> Void = { _ in }
+  ) async throws {
+    func localized(_ text: String) -> String {
+      text.replacing("/var/lib/shoal", with: "~/.local/state/shoal").replacing(/\/var\/backups|\/etc\/shoal/, with: "~")
+        .replacing("/mnt", with: "~/mnt")
+    }
+    try await Procedure(heading, in: page).perform(prepare: prepare) { step, host in
+      if let settings = step.settings { try configure(host) { _ in localized(settings) } }
+      let script = [Self.standIns, Self.machineStandIns, step.isQuery ? "set +e" : "", localized(step.script)]
+      try network.startScript(script.joined(separator: "\n"), on: host, as: "script")
+      let isSuccess = try await network.ending(of: "script") == .success
+      let output = network.log(of: "script").replacing(stateFolder(of: host), with: "/var/lib/shoal")
+        .replacing("\(network.folder)/\(host)/shoal.backup", with: "/var/backups/shoal.backup")
+      return FieldNetwork.Answer(isSuccess: isSuccess, text: output)
+    }
   }
 
   /// Sends a signal to several agents at once, and waits until they have ended.
