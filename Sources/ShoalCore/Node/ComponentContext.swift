@@ -135,7 +135,7 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   }
 
   /// Keeps the memory of a message whose bytes are no longer needed.
-  mutating func reuse(_ payload: [UInt8]) {
+  package mutating func reuse(_ payload: [UInt8]) {
     guard (Self.bufferBytes..<2 * Self.bufferBytes).contains(payload.capacity), buffers.count < Self.bufferLimit else {
       return
     }

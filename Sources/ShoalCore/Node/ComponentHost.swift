@@ -9,18 +9,6 @@ struct ComponentHost {
     /// Whether the component has had input since its last `finishStep`.
     var isInStep = false
 
-    var hasStep: Bool { isInStep || !context.requests.isEmpty }
-    var hasUnwritten: Bool {
-      context.unwritten != nil || !context.unwrittenRecords.isEmpty || context.unwrittenLog != nil
-    }
-
-    /// Whether messages may be sent, because the state before them is on disk.
-    private var hasSendable: Bool {
-      context.messages.indices.contains { context.messages[$0].after <= context.writtenVersion }
-    }
-
-    var hasWork: Bool { hasStep || hasUnwritten || hasSendable }
-
     /// The places of the messages that may be sent.
     ///
     /// - Parameter isByReceiver: whether the messages to each receiver follow each other. Receivers then have the order
@@ -110,7 +98,22 @@ struct ComponentHost {
   }
 
   /// Whether `finishStep`, `takeMessages` or `takeStates` have anything to do.
-  var hasWork: Bool { residents.indices.contains { residents[$0].hasWork } }
+  var hasWork: Bool { residents.indices.contains { hasStep($0) || hasUnwritten($0) || hasSendable($0) } }
+
+  // The next three read single fields. As properties of a resident, each would copy all of it.
+
+  private func hasStep(_ index: Int) -> Bool { residents[index].isInStep || !residents[index].context.requests.isEmpty }
+
+  private func hasUnwritten(_ index: Int) -> Bool {
+    residents[index].context.unwritten != nil || !residents[index].context.unwrittenRecords.isEmpty
+      || residents[index].context.unwrittenLog != nil
+  }
+
+  /// Whether messages may be sent, because the state before them is on disk.
+  private func hasSendable(_ index: Int) -> Bool {
+    let (messages, written) = (residents[index].context.messages, residents[index].context.writtenVersion)
+    return messages.indices.contains { messages[$0].after <= written }
+  }
 
   var nextDeadline: Instant? { residents.indices.reduce(nil) { .earlier($0, residents[$1].context.wakeTime) } }
 
@@ -180,7 +183,7 @@ struct ComponentHost {
   /// Lets the components that had input finish their step. Returns what they ask of the membership engine.
   mutating func finishStep(_ candidacy: Candidacy?, now: Instant, into outbox: inout Outbox) -> [ComponentRequest] {
     var requests: [ComponentRequest] = []
-    for index in residents.indices where residents[index].hasStep || index == election?.index && isNew(candidacy) {
+    for index in residents.indices where hasStep(index) || index == election?.index && isNew(candidacy) {
       residents[index].call(now: now, isCoordinating: isCoordinating) { $0.finishStep(in: &$1) }
       if index == election?.index, let candidacy, var strategy = residents[index].component as? any Election {
         residents[index].component = ComponentPlaceholder()
@@ -235,7 +238,7 @@ struct ComponentHost {
   /// Removes and returns the states that are to be written to disk. Without a state file, they count as written.
   mutating func takeStates(now: Instant) -> [ComponentStateChange] {
     var taken: [ComponentStateChange] = []
-    for index in residents.indices where residents[index].hasUnwritten {
+    for index in residents.indices where hasUnwritten(index) {
       let context = residents[index].context
       residents[index].context.unwritten = nil
       residents[index].context.unwrittenRecords = []

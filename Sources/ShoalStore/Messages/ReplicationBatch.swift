@@ -48,11 +48,10 @@ package struct ReplicationBatch {
   /// side. Members of Shoal 0.3 cannot read them.
   var origins: [(version: UInt64, origin: UInt64)] = []
 
-  func write(to bytes: inout [UInt8]) {
-    for value in [UInt64(partition), session, number, settled] { bytes.writeVarint(value) }
-    let place: UInt8 = lineage == nil ? 0 : isWhole ? 4 : 16
-    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (isForgetful ? 8 : 0) | place | (origins.isEmpty ? 0 : 32))
-    if isWhole { lineage?.write(to: &bytes) }
+  /// Encodes entries and the results of their calls, which are the same in the patches to all followers.
+  static func write(
+    _ entries: [(key: EntryKey, entry: StoredEntry?)], _ notes: [DeduplicatedCallResult], to bytes: inout [UInt8]
+  ) {
     bytes.writeVarint(UInt64(entries.count))
     for (key, entry) in entries {
       bytes.writeString(key.text)
@@ -61,6 +60,15 @@ package struct ReplicationBatch {
     }
     bytes.writeVarint(UInt64(notes.count))
     for note in notes { note.write(to: &bytes) }
+  }
+
+  /// - Parameter changes: the entries and results of this patch, if they are encoded already.
+  func write(to bytes: inout [UInt8], changes: [UInt8]? = nil) {
+    for value in [UInt64(partition), session, number, settled] { bytes.writeVarint(value) }
+    let place: UInt8 = lineage == nil ? 0 : isWhole ? 4 : 16
+    bytes.write((isReset ? 1 : 0) | (isWhole ? 2 : 0) | (isForgetful ? 8 : 0) | place | (origins.isEmpty ? 0 : 32))
+    if isWhole { lineage?.write(to: &bytes) }
+    if let changes { bytes += changes } else { Self.write(entries, notes, to: &bytes) }
     if !origins.isEmpty { bytes.writeVarint(UInt64(origins.count)) }
     for (version, origin) in origins { for value in [version, origin] { bytes.writeVarint(value) } }
     guard let forgotten else { return }

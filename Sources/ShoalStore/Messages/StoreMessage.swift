@@ -71,9 +71,7 @@ package enum StoreMessage {
     case .state(let state):
       bytes.write(Kind.state.rawValue)
       state.write(to: &bytes)
-    case .patch(let patch):
-      bytes.write(Kind.patch.rawValue)
-      patch.write(to: &bytes)
+    case .patch(let patch): Self.write(patch, changes: nil, to: &bytes)
     case .have(let partition, let session, let number, let isPrepared):
       bytes.write(Kind.have.rawValue)
       for value in [UInt64(partition), session, number] { bytes.writeVarint(value) }
@@ -97,6 +95,14 @@ package enum StoreMessage {
       bytes.write(kind)
     }
     return bytes
+  }
+
+  /// Encodes the message `patch`.
+  ///
+  /// - Parameter changes: the patch's entries and results, if they are encoded already.
+  static func write(_ patch: borrowing ReplicationBatch, changes: [UInt8]?, to bytes: inout [UInt8]) {
+    bytes.write(Kind.patch.rawValue)
+    patch.write(to: &bytes, changes: changes)
   }
 
   package init(_ bytes: RawSpan) throws(WireError) {

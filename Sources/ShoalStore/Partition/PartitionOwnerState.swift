@@ -233,11 +233,18 @@ struct PartitionOwnerState {
     of partition: Int, _ replica: borrowing PartitionReplica, entries: [(key: EntryKey, entry: StoredEntry?)],
     notes: [DeduplicatedCallResult], to isMeant: (FollowerProgress) -> Bool, in context: inout StoreContext
   ) {
+    var changes: [UInt8]?
+    if followers.count > 1, !entries.isEmpty {
+      var buffer = context.node.takeBuffer()
+      ReplicationBatch.write(entries, notes, to: &buffer)
+      changes = buffer
+    }
     for place in followers.indices where isMeant(followers[place]) {
       let patch = followers[place].patch(
         of: partition, replica, entries: entries, notes: notes, round: round, at: context.now)
-      if let patch { context.send(.patch(patch), to: followers[place].id) }
+      if let patch { context.send(patch, changes: changes, to: followers[place].id) }
     }
+    if let changes { context.node.reuse(changes) }
   }
 
   /// Sends the next message with missing entries to each follower that has confirmed the message before, as far as

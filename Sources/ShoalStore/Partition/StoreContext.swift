@@ -73,19 +73,22 @@ struct StoreContext {
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
     case .answer: node.sendAhead(message.bytes(in: node.takeBuffer()), to: member)
-    case .patch(var patch) where !patch.origins.isEmpty && map.disks[member] == nil:
-      // A member without a disk in the map runs Shoal 0.3.
-      patch.origins = []
-      send(.patch(patch), to: member)
-    case .patch:
-      let bytes = message.bytes(in: node.takeBuffer())
-      guard !isGathering else { return gathered.append(bytes, for: member, in: &node) }
-      sendGathered()
-      node.sendAhead(bytes, to: member)
+    case .patch(let patch): send(patch, changes: nil, to: member)
     case .call, .open, .state, .have, .release, .report, .permit, .question, .vote, .unread:
       sendGathered()
       node.send(message.bytes, to: member)
     }
+  }
+
+  /// - Parameter changes: the patch's entries and results, if they are encoded already.
+  mutating func send(_ patch: consuming ReplicationBatch, changes: [UInt8]?, to member: NodeID) {
+    // A member without a disk in the map runs Shoal 0.3.
+    if !patch.origins.isEmpty, map.disks[member] == nil { patch.origins = [] }
+    var bytes = node.takeBuffer()
+    StoreMessage.write(patch, changes: changes, to: &bytes)
+    guard !isGathering else { return gathered.append(bytes, for: member, in: &node) }
+    sendGathered()
+    node.sendAhead(bytes, to: member)
   }
 
   mutating func sendGathered() { gathered.send(in: &node) }

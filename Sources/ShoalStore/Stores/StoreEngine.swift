@@ -65,6 +65,12 @@ package struct StoreEngine {
     return partitions[partition].holder.isWhole && partitions[partition].holder.leader?.id == source
   }
 
+  /// The partitions that the map gives to this member as their owner. Asking each partition would copy it.
+  private var ownedPartitions: [Int] {
+    let (places, nodeID) = (context.map.partitions, context.nodeID)
+    return places.indices.filter { places[$0].owner == nodeID }
+  }
+
   /// Partitions that this member still has on its disk from before its restart.
   var recordedPartitions: [Int] {
     partitions.indices.filter { partitions[$0].replica.lineage != Lineage() }
@@ -301,7 +307,7 @@ package struct StoreEngine {
   /// has updates.
   private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
     var items: [ReplicaReport.Item] = []
-    for number in partitions.indices {
+    for number in ownedPartitions {
       if let state = partitions[number].majorityState(in: context) {
         items.append(.init(partition: number, state: state))
       }
@@ -347,12 +353,12 @@ package struct StoreEngine {
     if context.now >= tidiedAt + .seconds(1) {
       tidiedAt = context.now
       for number in partitions.indices where partitions[number].surplus == .kept { at(number) { $0.retire(in: &$1) } }
-      for number in partitions.indices where partitions[number].owner != nil { at(number) { $0.tellSettled(in: &$1) } }
+      for number in ownedPartitions { at(number) { $0.tellSettled(in: &$1) } }
     }
     askUnreached()
     attendToOwners()
     report()
-    for number in partitions.indices where partitions[number].owner?.lists.isEmpty == false {
+    for number in ownedPartitions where partitions[number].owner?.lists.isEmpty == false {
       at(number) { $0.answerLateLists(in: &$1) }
     }
     let own = context.withEchoes { [map = context.map] in caller.pursue(with: map, &$0, in: &$1) }
