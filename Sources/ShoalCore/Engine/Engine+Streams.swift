@@ -269,7 +269,9 @@ extension Engine {
   ) {
     guard context.phase != .stopped else { return }
     switch role {
-    case .dialing(let seed), .standby(let seed, _), .asking(let seed, _):
+    case .dialing(let seed), .standby(let seed, _): seedFailed(seed, failure: failure)
+    case .asking(let seed, _):
+      seeds.noteUndecidedSeed()
       seedFailed(seed, failure: failure)
     case .pulling, .dialingSource: if joiner.failed(id, in: &context) { downloadFailed() }
     case .applying: acceptor.remove(id)

@@ -23,6 +23,8 @@ struct SeedSearch {
   /// common version.
   private var isTurnedAway = false
   private var wasTurnedAway = false
+  /// Whether a seed of this round has completed the handshake, and has then failed to decide on the admission.
+  private var hasUndecidedSeed = false
   /// The number of rounds that have begun since a running member last refused this process.
   private var roundsSinceRefusal = 0
   /// When this process began to search.
@@ -94,7 +96,7 @@ struct SeedSearch {
     begunAt = begunAt ?? now
     roundsSinceRefusal += 1
     unresolved = 0
-    (wasTurnedAway, isTurnedAway) = (isTurnedAway, false)
+    (wasTurnedAway, isTurnedAway, hasUndecidedSeed) = (isTurnedAway, false, false)
     queue.removeAll()
     isSilentRound = false
     resolving.removeAll()
@@ -206,7 +208,7 @@ struct SeedSearch {
 
   /// Whether this process may found a cluster at all. Foreign seeds forbid that if they outnumber those that search.
   func mayFound(in context: borrowing EngineContext) -> Bool {
-    !context.joinsOnly
+    !context.joinsOnly && !hasUndecidedSeed
       && foreignMajority.map { $0.count <= 1 + searchingCount(among: found + formerPeers.filter(isFormerPeer)) } ?? true
   }
 
@@ -237,7 +239,11 @@ struct SeedSearch {
 
   /// Whether this process may found a cluster alone, if it waits long enough. False if another seed should do so. Also
   /// false if a host name did not resolve or a seed turned this process away, because a person must find out why.
-  var isAlone: Bool { unresolved == 0 && !isTurnedAway && isNobodyAhead(among: found) }
+  var isAlone: Bool { unresolved == 0 && !isTurnedAway && !hasUndecidedSeed && isNobodyAhead(among: found) }
+
+  /// Notes that a seed runs, although it has not decided on the admission. It may be busy, or wait for the member that
+  /// has this process's name. This process founds no cluster in this round.
+  mutating func noteUndecidedSeed() { hasUndecidedSeed = true }
 
   /// How long this process has searched.
   func duration(at now: Instant) -> Nanoseconds { begunAt.map { now.since($0) } ?? 0 }

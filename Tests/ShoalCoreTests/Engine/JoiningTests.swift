@@ -87,6 +87,23 @@ struct JoiningTests {
     #expect(seconds == nil || (.seconds(20) <= span && span <= .seconds(51)))
   }
 
+  @Test("a seed that completes the handshake, but does not decide, holds the founding back", arguments: [false, true])
+  func undecided(closes: Bool) {
+    var configuration = CoreConfiguration.lan
+    configuration.membership.foundsAloneAfter = .seconds(1)
+    var node = LoneNode(name: "me", seed: 1, configuration: configuration, seeds: [Self.seed])
+    var answered: Set<StreamID> = []
+    for _ in 0..<600 {
+      for dial in node.dialled where answered.insert(dial.id).inserted {
+        node.connect(dial.id, to: NodeID(high: 9, low: 9))
+        if closes { node.lose(dial.id) }
+      }
+      node.advance(by: .milliseconds(100))
+    }
+    let hasFounded = node.events.contains { if case .admitted = $0 { true } else { false } }
+    #expect(answered.count > 1 && !hasFounded)
+  }
+
   @Test(
     "a name that does not resolve holds the founding back, for nobody knows who is behind it; a network in which nobody answers does not",
     arguments: [nil, []] as [[Endpoint]?])
