@@ -56,6 +56,20 @@ import Testing
     #expect(order.value == [0, 1, 2, 3])
   }
 
+  @Test("four operators read the stores ahead of the queue, and their places do not go to queued calls")
+  func operators() async throws {
+    let budgets = narrow()
+    var places = [try await budgets.admit(.getEntry, bytes: 0)]
+    var calls: [Task<Bool, Never>] = []
+    for _ in 0..<4 { calls.append(await queue(in: budgets)) }
+    for _ in 0..<4 { places.append(try await budgets.admit(.surveyStores, bytes: 0)) }
+    await #expect(throws: AdminFailure.self) { try await budgets.admit(.surveyStores, bytes: 0) }
+    places.removeLast(4)
+    #expect(budgets.queuedCount == 4)
+    places.removeAll()
+    for call in calls { #expect(await call.value) }
+  }
+
   @Test("the queue holds 64 MiB, and calls that are cancelled or no longer wanted give their room and place back")
   func bytes() async throws {
     let budgets = narrow()

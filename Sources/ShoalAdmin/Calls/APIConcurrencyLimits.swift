@@ -25,6 +25,8 @@ package final class APIConcurrencyLimits: Sendable {
   private static let warningInterval = Duration.seconds(60)
 
   private let limiters: [Kind: ConcurrencyLimiter]
+  /// Places in which operators read all stores without waiting in the queue. Further such calls are ordinary ones.
+  private let surveys = ConcurrencyLimiter(limit: 4)
   private let logger: Logger
   private let lastWarning = Mutex<ContinuousClock.Instant?>(nil)
 
@@ -57,6 +59,7 @@ package final class APIConcurrencyLimits: Sendable {
     _ operation: ClientOperation, bytes: @autoclosure () -> Int, isWanted: () -> Bool = { true }
   ) async throws -> ConcurrencyLimiter.Place? {
     guard let kind = operation.rule.budget, let limiter = limiters[kind] else { return nil }
+    if operation == .surveyStores, let place = surveys.enter() { return place }
     if let place = limiter.enter() { return place }
     let place = await limiter.enter(waitingWith: bytes())
     guard isWanted(), !Task.isCancelled else { throw CancellationError() }

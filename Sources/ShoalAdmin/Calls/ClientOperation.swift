@@ -16,6 +16,8 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   case renewBatch = "RenewBatch"
   /// Waits for the next placement map or list of members, or keeps a stream of gRPC's health or reflection open.
   case awaitChange
+  /// Reads all stores for an operator: a backup, or the list of stores, locks or topics.
+  case surveyStores
   /// Reads the state of the cluster, such as its health, its metrics or its coordinator.
   case inspect
   /// The daily work of operators: drain, elect, change tags, reload, trace.
@@ -35,6 +37,7 @@ package enum ClientOperation: String, Sendable, CaseIterable {
     case .send, .broadcast, .publish: (.operate, .ordinary)
     case .getEntry, .setEntry, .removeEntry, .listEntries, .takeLimit, .planJob, .forgetJob: (.operate, .ordinary)
     case .appendToTopic, .readTopic, .setRetention, .getTopic, .deleteTopic, .deleteConsumer: (.operate, .ordinary)
+    case .surveyStores: (.operate, .ordinary)
     case .acquireLock, .takeJob, .fetchBatch, .ask: (.operate, .waiting)
     case .renewLock, .releaseLock, .finishJob, .acknowledgeBatch, .releaseBatch, .renewBatch, .maintain: (.operate, nil)
     case .receive, .answer, .subscribe, .watchEntries: (.operate, nil)

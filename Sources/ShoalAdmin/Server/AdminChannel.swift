@@ -32,11 +32,16 @@ struct AdminChannel: ServerChildChannel {
 
   let http: HTTP1Channel
   let tls: WatchedFiles<AdminTLS.Served>?
+  let connections: OpenConnections
 
   func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
     channel.eventLoop.makeCompletedFuture {
       if let tls { try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: tls.current.context)) }
-    }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { try Value($0) }
+    }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { http in
+      let value = try Value(http)
+      connections.add(value.connection, of: channel)
+      return value
+    }
   }
 
   /// Answers requests on the connection's own thread. Switching threads would cost more than most requests do.

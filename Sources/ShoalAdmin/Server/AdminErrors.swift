@@ -38,6 +38,7 @@ final class AdminErrors: RouterMiddleware {
       error: failure.message, notJoined: failure.isNotJoined ? true : nil, mayBeApplied: failure.mayBeApplied)
     var answer = try AdminRoutes.answer(report, status: status(of: failure.kind))
     if failure.kind == .unauthenticated { answer.headers[.wwwAuthenticate] = "Bearer" }
+    if failure.kind == .unavailable { answer.headers[.retryAfter] = "1" }
     return answer
   }
 

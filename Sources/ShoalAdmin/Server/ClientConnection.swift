@@ -34,6 +34,10 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   private let isNew = Atomic(true)
   /// Whether the server stops, and the connection stays open only for its first request.
   private let owesQuiesce = Atomic(false)
+  /// Whether no request was open at the latest `closeIfStillIdle`, and none has arrived since.
+  private let wasIdle = Atomic(false)
+  /// The bytes of the latest request's body that have arrived, and whether it has ended.
+  private let body = Mutex((length: 0, hasEnded: false))
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
@@ -59,6 +63,18 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   /// Whether the client has closed its connection.
   var isClosed: Bool { state.withLock { $0.isClosed } }
 
+  /// The length of the present request's body; nil until all of it has arrived, and if further requests have.
+  var bodyLength: Int? {
+    body.withLock { $0.hasEnded && openRequests.load(ordering: .relaxed) == 1 ? $0.length : nil }
+  }
+
+  /// Closes the connection if it has been idle since the previous call. Call it on the channel's event loop.
+  func closeIfStillIdle(_ channel: any Channel) {
+    let unsent = try? channel.syncOptions?.getOption(.bufferedWritableBytes)
+    let isIdle = openRequests.load(ordering: .relaxed) == 0 && unsent == 0
+    if wasIdle.exchange(isIdle, ordering: .relaxed), isIdle { channel.close(promise: nil) }
+  }
+
   /// Sets the function that is called when the client closes its connection, or at once if it has done so.
   func onClose(_ cancel: (@Sendable () -> Void)?) {
     let isClosed = state.withLock { state in
@@ -77,10 +93,20 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
 
   // MARK: Events of the channel
 
-  /// Adds `Connection: close` to requests after which the client wants its connection closed. Clients can ask for that
-  /// in other ways too, but the server looks only for this header.
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    guard case .head(var head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+    switch unwrapInboundIn(data) {
+    case .head(let head): return begin(head, in: context)
+    case .body(let bytes): body.withLock { $0.length += bytes.readableBytes }
+    case .end: body.withLock { $0.hasEnded = true }
+    }
+    context.fireChannelRead(data)
+  }
+
+  /// Passes the head of a request on. Adds `Connection: close` if the client wants its connection closed afterwards.
+  /// Clients can ask for that in other ways too, but the server looks only for this header.
+  private func begin(_ head: consuming HTTPRequestHead, in context: ChannelHandlerContext) {
+    body.withLock { $0 = (0, false) }
+    wasIdle.store(false, ordering: .relaxed)
     isNew.store(false, ordering: .relaxed)
     defer {
       if owesQuiesce.exchange(false, ordering: .relaxed) {
@@ -90,9 +116,10 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
     openRequests.add(1, ordering: .relaxed)
     owesContinue.store(Self.awaitsContinue(head), ordering: .relaxed)
     sendContinue(in: context)
-    guard !head.isKeepAlive || head.version == .http1_0 else { return context.fireChannelRead(data) }
-    isOld.store(head.version == .http1_0, ordering: .relaxed)
-    head.headers.replaceOrAdd(name: "Connection", value: "close")
+    if !head.isKeepAlive || head.version == .http1_0 {
+      isOld.store(head.version == .http1_0, ordering: .relaxed)
+      head.headers.replaceOrAdd(name: "Connection", value: "close")
+    }
     context.fireChannelRead(wrapInboundOut(.head(head)))
   }
 

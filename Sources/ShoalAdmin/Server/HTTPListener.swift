@@ -34,7 +34,8 @@ final class HTTPListener: Sendable {
 
   /// Opens the port. `stop` must follow.
   ///
-  /// - Parameter connectionLimit: maximum number of open connections. Further ones wait in the kernel's queue.
+  /// - Parameter connectionLimit: maximum number of open connections. Further ones wait in the kernel's queue, until
+  ///   one is closed or has been idle for a second.
   /// - Throws: the system's error when the address cannot be bound.
   init(
     at address: AdminAddress, tls: WatchedFiles<AdminTLS.Served>?, connectionLimit: Int, logger: Logger,
@@ -55,7 +56,7 @@ final class HTTPListener: Sendable {
           maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
     let (ports, bound) = AsyncThrowingStream<UInt16, any Error>.makeStream()
     let server = Server(
-      childChannelSetup: AdminChannel(http: http, tls: tls),
+      childChannelSetup: AdminChannel(http: http, tls: tls, connections: OpenConnections(limit: connectionLimit)),
       configuration: ServerConfiguration(
         address: .hostname(address.host, port: Int(address.port)), backlog: connectionLimit,
         availableConnectionsDelegate: .maximum(connectionLimit, logger: logger)),

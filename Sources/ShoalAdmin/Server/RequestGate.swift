@@ -60,7 +60,6 @@ struct RequestGate: RouterMiddleware {
     } catch let error as AdminFailure {
       // Refused clients give their connections back, so that these are free for renewals and for operators.
       var refusal = try AdminErrors.answer(error)
-      refusal.headers[.retryAfter] = "1"
       refusal.headers[.connection] = "close"
       return refusal
     }
@@ -93,10 +92,10 @@ struct RequestGate: RouterMiddleware {
     try await withTaskExecutorPreference(globalConcurrentExecutor, operation: work)
   }
 
-  /// The length of a request's body; for a body in chunks, that of the longest value.
+  /// The length of a request's body; for a body in chunks that has not ended, that of the longest value.
   private static func length(of request: Request) -> Int {
     request.headers[.contentLength].flatMap { Int($0) }
-      ?? (request.headers[.transferEncoding] == nil ? 0 : ByteStore.valueLimit)
+      ?? (request.headers[.transferEncoding] == nil ? 0 : ClientConnection.current?.bodyLength ?? ByteStore.valueLimit)
   }
 
   private func subject(of route: String, in context: BasicRequestContext) throws -> TokenPermissions.Subject {
@@ -131,9 +130,8 @@ extension ClientOperation {
   package init(method: String, route: String, parameters: [String] = []) {
     self =
       switch (method == "HEAD" ? "GET" : method, route) {
-      case ("GET", "/v1/stores/{store}/entries"), ("GET", "/v1/backup"), ("GET", "/v1/stores"), ("GET", "/v1/locks"),
-        ("GET", "/v1/topics"):
-        .listEntries
+      case ("GET", "/v1/stores/{store}/entries"): .listEntries
+      case ("GET", "/v1/backup"), ("GET", "/v1/stores"), ("GET", "/v1/locks"), ("GET", "/v1/topics"): .surveyStores
       case ("GET", "/v1/stores/{store}/changes"): .watchEntries
       case ("GET", "/v1/stores/{store}/entries/{key}"), ("GET", "/v1/locks/{name}"): .getEntry
       case ("PUT", "/v1/stores/{store}/entries/{key}"): .setEntry

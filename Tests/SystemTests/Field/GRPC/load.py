@@ -7,6 +7,7 @@ import os
 import queue
 import resource
 import selectors
+import socket
 import threading
 import time
 import unittest
@@ -19,6 +20,8 @@ WAITERS = 1000
 # How many of the waiters get the lock before the test ends. Each hand-over takes some milliseconds.
 HAND_OVERS = 200
 BEARER = "Bearer " + open(os.environ["SHOAL_TEST_TOKEN_FILE"], encoding="ascii").read().split()[-1]
+HOST, _, PORT = os.environ["SHOAL_TEST_ADMIN"].rpartition(":")
+ADDRESS = HOST, int(PORT)
 TOKEN = [("authorization", BEARER)]
 resource.setrlimit(resource.RLIMIT_NOFILE, (min(8192, resource.getrlimit(resource.RLIMIT_NOFILE)[1]),) * 2)
 
@@ -142,11 +145,39 @@ class Load(unittest.TestCase):
             writer.connection.putheader("Content-Length", "1")
             # Without its body, a request keeps its place.
             writer.connection.endheaders()
-        for path in "/live", "/v1/members", "/v1/health":
+        for path in "/live", "/v1/members", "/v1/health", "/v1/locks":
             self.assertEqual(Client().ask("GET", path)[0], 200, path)
         for writer in writers:
             writer.connection.send(b"x")
         self.assertEqual({writer.answer()[0] for writer in answered(writers)}, {204})
+
+    def test_http_chunked_burst(self):
+        """Short bodies without Content-Length count by their length in the queue."""
+        def begin(key, rest):
+            client = socket.create_connection(ADDRESS, timeout=90)
+            self.addCleanup(client.close)
+            client.sendall(f"PUT /v1/stores/chunks/entries/{key} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {BEARER}\r\n{rest}".encode())
+            return client
+
+        holders = [begin(key, "Content-Length: 1\r\n\r\n") for key in range(64)]
+        writers = [begin(key, "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n") for key in range(200)]
+        self.assertEqual(Client().ask("GET", "/live")[0], 200)
+        for holder in holders:
+            holder.sendall(b"x")
+        self.assertEqual({client.recv(12) for client in holders + writers}, {b"HTTP/1.1 204"})
+
+    def test_http_idle(self):
+        """Idle clients that have taken all connections make room for a probe, and a waiting client keeps its own."""
+        token = Client().ask("PUT", "/v1/locks/e?lease=600")[1]["token"]
+        waiter = Client().send("PUT", "/v1/locks/e?lease=1&wait=60")
+        for _ in range(4200):
+            self.addCleanup(socket.create_connection(ADDRESS).close)
+        probe = Client()
+        # After 30 s, idle connections are closed in any case.
+        probe.connection.sock.settimeout(20)
+        self.assertEqual(probe.ask("GET", "/live")[0], 200)
+        self.assertEqual(Client().ask("DELETE", f"/v1/locks/e?token={token}")[0], 204)
+        self.assertEqual(waiter.answer()[0], 200)
 
     def test_grpc_burst(self):
         """Writes that arrive at once on one channel are queued, and none is refused."""
