@@ -268,7 +268,8 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
       "FieldTests", shared, ["FieldProgram", "ShoalAdmin", "ShoalCRDT", "ShoalIncidents", "ShoalRaft", "ShoalRecipes"],
       path: "Tests/SystemTests/Field",
       exclude: [
-        "consul", "s3", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/fuzz", "GRPC/load",
+        "consul", "s3", "sidecar", "registers", "GRPC/calls", "GRPC/confirmation", "GRPC/echo", "GRPC/fuzz",
+        "GRPC/load",
         "GRPC/operations", "GRPC/stops",
       ].map {
         "\($0).py"

@@ -19,9 +19,10 @@ struct AgentProcess {
   ///
   /// - Parameter folder: for the agent's files. It is made if it does not exist.
   static func run<Result>(
-    named name: String, in folder: String, _ options: [String] = [], _ body: (AgentProcess) async throws -> Result
+    named name: String, in folder: String, _ options: [String] = [], program: String = BuiltPrograms.shoal,
+    _ body: (AgentProcess) async throws -> Result
   ) async throws -> Result {
-    let agent = try await start(named: name, in: folder, options)
+    let agent = try await start(program, named: name, in: folder, options)
     do {
       let result = try await body(agent)
       await agent.end()
@@ -33,13 +34,15 @@ struct AgentProcess {
   }
 
   /// Starts an agent, and returns when it listens.
-  private static func start(named name: String, in folder: String, _ options: [String]) async throws -> AgentProcess {
+  private static func start(_ path: String, named name: String, in folder: String, _ options: [String]) async throws
+    -> AgentProcess
+  {
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
     let log = StartedProgram.makePipe()
     let program = try StartedProgram(
       [
         // Services often start with this limit of open files.
-        "/bin/sh", "-c", #"ulimit -S -n 1024; exec "$0" "$@""#, BuiltPrograms.shoal, "agent", "--insecure", "--name",
+        "/bin/sh", "-c", #"ulimit -S -n 1024; exec "$0" "$@""#, path, "agent", "--insecure", "--name",
         name, "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0",
         "--grpc", "127.0.0.1:0", "--copies", "2", "--store-limit", "64", "--tag", "role=test", "--tag",
         "service=\(name):80",
