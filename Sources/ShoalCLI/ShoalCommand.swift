@@ -77,6 +77,7 @@ struct ShoalCommand: AsyncParsableCommand {
         throw CommandFailure(hint, status: .wrongUse)
       }
       if words.first == "agent" {
+        if words == ["agent", "--help"] || words == ["agent", "-h"] { return try StandardOutput.say(AgentHelp.short) }
         SignalWatch.disarmHangUp()
         let settings = try AgentSettings(Array(words.dropFirst()))
         // The parser of the whole program would first inspect all other commands, which slows the start.

@@ -12,7 +12,7 @@ struct OnceCommand: AsyncParsableCommand {
       once it has succeeded. If the command fails or its machine dies, another machine runs it. Daily periods start at \
       midnight, hourly periods on the hour. Needs the agent's token.
 
-        0 3 * * *  shoal once backup --every 1d -- /usr/local/bin/backup
+        0 3 * * *  /usr/local/bin/shoal once backup --every 1d -- /usr/local/bin/backup
       """)
 
   /// The store that tells in which period each command has succeeded.

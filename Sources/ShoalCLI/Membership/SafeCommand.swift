@@ -48,7 +48,8 @@ struct SafeCommand: AsyncParsableCommand {
       let now = ContinuousClock.now
       safeSince = risk == nil ? safeSince ?? now : nil
       if let safeSince, !wait || now >= safeSince + Self.settledTime {
-        return try StandardOutput.say("\(member ?? "Any one member") may be restarted.")
+        try StandardOutput.say("\(member ?? "Any one member") may be restarted.")
+        return await warnWithoutQuorum(by: client)
       }
       guard wait, isEarly(start) else {
         let sentence = member.map { "\($0) should not be restarted now" } ?? "No member should be restarted now"
@@ -56,6 +57,13 @@ struct SafeCommand: AsyncParsableCommand {
       }
       try await Task.sleep(for: .milliseconds(500))
     }
+  }
+
+  private func warnWithoutQuorum(by client: AdminClient) async {
+    guard let report = try? await client.coordinator(), report.quorum == nil else { return }
+    StandardError.say(
+      "The cluster has no quorum setting, so this check cannot tell that a member is missing. "
+        + "Wait until \"shoal members\" lists each restarted member.")
   }
 
   private func isEarly(_ start: ContinuousClock.Instant) -> Bool { .now < start + .seconds(timeout) }

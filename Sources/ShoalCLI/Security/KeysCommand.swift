@@ -86,6 +86,10 @@ struct KeysCommand: ParsableCommand {
         try StandardOutput.say("No member accepts \(key.id); there is nothing to remove.")
       }
       try await asking.ask { try await $0.removeKey(key.id) }
+      guard !asking.json else { return }
+      StandardError.say(
+        "If \(key.id) has leaked, its holder may have fetched the new key too. "
+          + "To lock it out, use identities, or stop all members and start them with a new key.")
     }
   }
 

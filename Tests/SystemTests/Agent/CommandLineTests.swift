@@ -144,6 +144,14 @@ struct CommandLineTests {
     #expect(output.text.components(separatedBy: "USAGE:")[0].contains("shoal \(command)"))
   }
 
+  @Test("the agent's help has the common options, and says where the others are")
+  func agentHelp() async throws {
+    let (short, full) = (try await shoal(["agent", "--help"]).text, try await shoal(["help", "agent"]).text)
+    #expect(short.matches(of: /(?m)^  --/).count == 16 && short.contains("\n  --seed <host:port>"))
+    #expect(short.hasSuffix("run: shoal help agent\n") || short.hasSuffix("run: shoal help agent"))
+    #expect(!short.contains("--otlp-header") && full.contains("--otlp-header"))
+  }
+
   @Test(
     "pointed at no agent, a command says so and how to start one",
     arguments: [

@@ -1,5 +1,6 @@
 import Foundation
 import Programs
+import Shoal
 import ShoalAdmin
 import Testing
 
@@ -51,6 +52,15 @@ import Testing
       }
       let rows = try await shoal(["entries", "files"], on: machine).text.split(separator: "\n").dropFirst()
       #expect(rows.count == 4 && Set(rows.map { TerminalText.width(of: String($0)) }).count == 1, "\(rows)")
+    }
+  }
+
+  @Test("without a quorum, safe says that it cannot tell a missing member")
+  func safe() async throws {
+    try await AgentHarness.run { agent in
+      try #require(try await agent.waits { agent.mesh.coordinator != nil })
+      let output = try await FinishedProgram.run([BuiltPrograms.shoal, "safe", "--admin", "\(agent.client.address)"])
+      #expect(output.status == 0 && output.errors.contains("cannot tell that a member is missing"))
     }
   }
 

@@ -269,6 +269,7 @@ import Testing
         #expect(try await keys("use", id).sealing == id)
         #expect(try await keys("remove", old).accepted == [id])
         #expect(FileManager.default.contentsEqual(atPath: key, andPath: new))
+        #expect(try await shoal(["keys", "remove", old]).errors.contains("If \(old) has leaked, its holder"))
       }
     }
   }
