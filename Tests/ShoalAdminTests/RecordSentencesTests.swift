@@ -66,6 +66,6 @@ struct RecordSentencesTests {
     ])
   func left(reason: String, phrase: String) throws {
     let first = try sentences(status: "left", leaveReason: reason)[0]
-    #expect(first.hasPrefix("b (01234567, 10.0.0.2:7946) is \(phrase) since") || first.contains(phrase))
+    #expect(first.hasPrefix("b (01234567, 10.0.0.2:7946) \(phrase) at "), "\(first)")
   }
 }

@@ -63,6 +63,21 @@ import Testing
     }
   }
 
+  @Test("a worker that is cut off doubts its own network before it advises a recovery")
+  func lostQuorum() async throws {
+    try await withCluster(4) {
+      $0.settings = .lan
+      $0.coordination.quorum = .voters(["node-0", "node-1", "node-2"])
+      if $0.name == "node-3" { $0.coordination.role = .worker }
+    } test: { cluster in
+      try await cluster.run(for: .seconds(5))
+      cluster.partition([cluster[3]], from: cluster.members(except: cluster[3].id))
+      try await cluster.run(for: .seconds(50))
+      let summary = cluster[3].health.summary
+      #expect(summary.hasPrefix("Quorum lost") && summary.contains("first check the network of node-3"), "\(summary)")
+    }
+  }
+
   @Test("a confirmed failure leaves the trusted list", arguments: [true, false])
   func confirmed(isKilled: Bool) async throws {
     try await run { cluster, balancer, lists in

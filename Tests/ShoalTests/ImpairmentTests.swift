@@ -52,7 +52,7 @@ import Testing
       services.fail(0..<count)
       try await cluster.run(for: .seconds(60))
       #expect(Self.replicas(at: cluster[0]) == replicas && cluster[0].seats == seats)
-      #expect(cluster.members.allSatisfy { $0.health.summary.hasPrefix("The health check fails at most members") })
+      #expect(cluster.members.allSatisfy { $0.health.summary.hasPrefix("Most members fail their health check") })
       let coordinator = try #require(cluster.members.first { $0.isCoordinator })
       #expect(coordinator.myself.isAvailable == (count < 5))
       #expect(Self.picks { cluster[0].pick() } == Set((count < 5 ? count..<5 : 1..<5).map { "node-\($0)" }))

@@ -6,7 +6,7 @@ import Tracing
 extension Mesh {
   /// Sends bytes to every other living member in this member's view, and returns which of them got the message.
   ///
-  /// The receivers use the same handlers as for `send`. Broadcasts of one member arrive in order and exactly once.
+  /// The receivers use the same handlers as for `send`. Broadcasts of one member arrive in order, and none twice.
   /// Members that join later get none.
   ///
   /// - Parameter timeout: how long to wait for room in the outbox, and for acknowledgements. A member without one by

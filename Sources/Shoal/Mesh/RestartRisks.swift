@@ -25,7 +25,8 @@ package struct RestartRisks: Codable, Sendable, Hashable {
       let away = mesh.missingVoters(besides: name)
       guard !Self.allowsLoss(seats: seats.count, present: seats.count - away.count) else { continue }
       let names = away.map(\.description).joined(separator: ", ")
-      members[name] = "\(name) is a voter, and \(away.count) of \(seats.count) voters are down: \(names)"
+      members[name] =
+        "\(name) is a voter, and \(away.count) of \(seats.count) voters \(away.count == 1 ? "is" : "are") down: \(names)"
     }
   }
 

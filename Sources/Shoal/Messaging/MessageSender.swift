@@ -3,7 +3,7 @@ public import ShoalCore
 /// Sends messages to members. `Mesh` and `MeshClient` conform, and so can a fake in a unit test.
 ///
 /// Each pair of processes shares one encrypted TCP connection, which is reopened when it breaks. Between two living
-/// processes, messages of one sender arrive in order and exactly once. If the peer dies, leaves, restarts or declares
+/// processes, messages of one sender arrive in order, and none twice. If the peer dies, leaves, restarts or declares
 /// this member dead, unacknowledged messages end as `.notDelivered` or `.unknown`.
 ///
 /// All methods go through `deliver(_:)`, so a fake needs that one function:

@@ -203,7 +203,7 @@ package struct ClusterHealthInputs: Sendable {
       return Finding(
         level: .degraded, cause: cause, effect: effect,
         remedy: quorum.isOpen
-          ? "Start it again, or start another server, which replaces it as a voter after 10 s."
+          ? "Start it again, or start another server, which replaces it as a voter after --voter-timeout."
           : "Start \(missing == 1 ? "it" : "them") again.")
     }
     let needed = majority - present
@@ -211,9 +211,11 @@ package struct ClusterHealthInputs: Sendable {
       level: .failing, cause: "Quorum lost. \(cause)",
       effect: layers.storeMargin != nil
         ? "There is no coordinator, and stores are unavailable." : "There is no coordinator.",
-      remedy: missing == 1
+      remedy: (missing == 1
         ? "Start it. If it is gone for good, run \"shoal recover\"."
         : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
+        + (links.isDeathDoubted || links.isSilenceDoubted
+          ? " But first check the network of \(name): no other member confirms this, so its list is doubtful." : ""))
   }
 
   private static func failures(_ count: Int) -> String {

@@ -49,7 +49,7 @@ struct ImpairmentHealthInputs: Sendable {
     if shared.contains(.service), let first = names[.service]?.first {
       let failing = ClusterHealthInputs.list((names[.service, default: []] + names[.starting, default: []]).sorted())
       suspect(
-        "The health check fails at most members: \(failing).",
+        "Most members fail their health check: \(failing).",
         "Check what their services have in common, such as a database. \"shoal why \(first)\" shows the error.")
     }
     if shared.contains(.disk) {

@@ -89,12 +89,13 @@ function spare(seats) {
 }
 
 function drawPartitions() {
-  const { count: all, copies, incomplete, lost } = status.partitions ?? {};
-  const figure = all
-    && (lost ? `${lost} unavailable` : incomplete ? `${incomplete} under-replicated` : 'all replicated');
+  const { count: all, copies, wantedCopies, incomplete, lost } = status.partitions ?? {};
+  const isShort = copies < wantedCopies;
+  const figure = all && (lost ? `${lost} unavailable` : incomplete ? `${incomplete} under-replicated`
+    : isShort ? `${copies} of ${wantedCopies} replicas` : 'all replicated');
   const more = incomplete > lost ? ` ${incomplete - lost} more are under-replicated.` : '';
   drawFact('partitions', figure, [all, copies, incomplete, lost], () => [
-    bar([1 - incomplete / all, 'well'], [(incomplete - lost) / all, 'suspect'], [lost / all, 'dead']),
+    bar([1 - incomplete / all, isShort ? 'suspect' : 'well'], [(incomplete - lost) / all, 'suspect'], [lost / all, 'dead']),
     make('small', {}, lost ? `They have too few live replicas.${more}`
       : `${all} partitions, ${count(copies, 'replica')} each`),
   ]);

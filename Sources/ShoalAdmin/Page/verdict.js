@@ -94,8 +94,11 @@ function drawRestarts() {
   line.hidden = names.size < 2;
   if (line.hidden) return;
   const total = expected().length;
-  const { all: risk } = status.risks ?? {}, isOver = names.size >= total;
-  const next = !status.risks || isOver ? '' : risk ? ` Do not restart the next one yet: ${risk}.` : ' The next one can restart.';
+  const { all: risk, members: ownRisks = {} } = status.risks ?? {}, isOver = names.size >= total;
+  const unsafe = Object.keys(ownRisks).filter(name => !names.has(name)).sort().map(visible);
+  const next = !status.risks || isOver ? '' : risk ? ` Do not restart the next one yet: ${risk}.`
+    : unsafe.length ? ` Do not restart ${unsafe.slice(0, 5).join(', ')}${unsafe.length > 5 ? ' and others' : ''} yet.`
+    : ' The next one can restart.';
   line.querySelector('i').style.width = `${100 * names.size / total}%`;
   setText(line.lastElementChild,
     `${names.size} of ${total} members restarted since ${clock(first)}, ${visible(last.name)} last.${next}`);

@@ -54,6 +54,8 @@ package struct EventReport: Codable, Sendable, Hashable {
   package struct PartitionsReport: Codable, Sendable, Hashable {
     package var count: Int
     package var copies: Int
+    /// The configured number of replicas. `copies` is lower while too few members have placement.
+    package var wantedCopies: Int?
     /// Partitions with too few replicas, including those without any.
     package var incomplete: Int
     /// Partitions with too few live replicas to be read or written.
@@ -81,7 +83,8 @@ extension EventReport {
     if !seats.isEmpty { self.seats = seats }
     guard let keys = mesh.placement.keyFacts else { return }
     partitions = PartitionsReport(
-      count: keys.partitions, copies: keys.copies, incomplete: keys.incomplete + keys.lost, lost: keys.lost)
+      count: keys.partitions, copies: keys.copies, wantedCopies: keys.wantedCopies,
+      incomplete: keys.incomplete + keys.lost, lost: keys.lost)
     if keys.byteLimit > 0 { stores = StoresReport(bytes: keys.usedBytes, limit: keys.byteLimit) }
   }
 }

@@ -8,9 +8,8 @@ extension MemberRecordReport {
   ///
   /// - Parameter now: the agent's clock, as in `MemberStatusExplanation.now`.
   package func sentences(now: UInt64) -> [String] {
-    var sentences = [
-      "\(member.name) (\(member.id.short), \(member.endpoint)) is \(standing) since \(time(statusSince, now: now))."
-    ]
+    let state = member.leaveReason == nil ? "is \(standing) since" : "\(standing) at"
+    var sentences = ["\(member.name) (\(member.id.short), \(member.endpoint)) \(state) \(time(statusSince, now: now))."]
     if let cut, member.status == .dead {
       return sentences + [
         "\(cut): no member of its region answered within the cross-region timeout, so all were declared dead."

@@ -1432,6 +1432,7 @@ components:
       properties:
         count: {type: integer}
         copies: {type: integer}
+        wantedCopies: {type: integer, description: "The configured replicas. `copies` is lower while too few members have placement."}
         incomplete: {type: integer, description: Under-replicated partitions.}
         lost: {type: integer, description: Partitions that cannot be read or written.}
     StoreMemory:

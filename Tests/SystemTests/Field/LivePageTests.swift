@@ -49,7 +49,7 @@ extension FieldTests {
         network.signal("n2", SIGKILL)
         try await browser.until("#findings", says: "1 of 3 voters is down: n2.")
         let answer = try network.shoal("n1", "safe", "n3")
-        #expect(!answer.isSuccess && answer.text.contains("n3 is a voter, and 1 of 3 voters are down: n2"))
+        #expect(!answer.isSuccess && answer.text.contains("n3 is a voter, and 1 of 3 voters is down: n2"))
 
         network.signal("n3", SIGKILL)
         let sentence = "2 of 3 voters are down: n2, n3. There is no coordinator. Start one of them."
@@ -59,6 +59,26 @@ extension FieldTests {
         try await browser.until("document.title.startsWith('✕ Quorum lost. 2 of 3 voters are down: n2, n3')")
         let status = try network.shoal("n1", "status")
         #expect(status.text.contains("failing: Quorum lost. \(sentence)"))
+      }
+    }
+
+    @Test("with a voter down, the page shows the missing replicas, and does not invite the next restart")
+    func margin() async throws {
+      try await FieldNetwork.run { network in
+        let options = ["--expected-size", "3", "--copies", "3"]
+        let browser = try await Self.openPage(of: ["n1", "n2", "n3"], options, in: network)
+        for name in ["n2", "n3"] {
+          try await network.until("\(name) may be restarted") { try network.shoal("n1", "safe", name).isSuccess }
+          network.signal(name, SIGTERM)
+          _ = try await network.ending(of: name)
+          try network.startAgent(on: name, options + ["--seed", FieldNetwork.seed])
+          try await network.until("\(name) is back") { network.living(at: "n1") == 3 }
+        }
+        try await browser.until("#restarts", says: "The next one can restart.")
+        try await browser.until("#partitions", says: "all replicated")
+        network.signal("n3", SIGKILL)
+        try await browser.until("#restarts", says: "Do not restart n1 yet.")
+        try await browser.until("#partitions", says: "2 of 3 replicas")
       }
     }
 
