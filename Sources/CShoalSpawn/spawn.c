@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -96,6 +97,9 @@ int shoal_spawn(char *const arguments[], char *const variables[], int group, int
   }
   if (process < 0 && !failure) failure = errno;
   close(errors);
+  // A signal to an existing group, as when one of its programs reads the terminal, can stop the process before exec.
+  struct pollfd outcome = {.fd = ends[0], .events = POLLIN};
+  while (process > 0 && group != 0 && poll(&outcome, 1, 10) == 0) kill(process, SIGCONT);
   while (process > 0 && read(ends[0], &failure, sizeof failure) < 0 && errno == EINTR) {}
   close(ends[0]);
   if (process > 0 && failure) waitpid(process, 0, 0);

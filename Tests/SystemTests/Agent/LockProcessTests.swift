@@ -317,6 +317,16 @@ import Testing
     }
   }
 
+  @Test("a command whose group is stopped for the terminal right at its start does not hang the lock")
+  func earlyStop() async throws {
+    try await type(
+      #"for turn in $(seq 30); do shoal lock deploy -- sh -c "$JOB" || break; done; echo "$turn turns""#,
+      job: "trap '' TTIN; n=0; while [ $((n += 1)) -lt 2000 ]; do kill -s TTIN 0; done"
+    ) { _, terminal in
+      #expect(await terminal.shows("30 turns"))
+    }
+  }
+
   @Test("Ctrl-Z stops the whole job, and fg continues it", arguments: ["", "| cat"], ["", "timeout 200"])
   func suspend(pipeline: String, wrapper: String) async throws {
     try await type(
