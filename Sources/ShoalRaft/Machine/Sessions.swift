@@ -92,12 +92,8 @@ struct Sessions<Output: Codable & Sendable>: Sendable {
     guard proposal.since >= sessions[id]?.horizon ?? horizon, sequence >= sessions[id]?.floor ?? 0 else { return nil }
     var session = sessions.removeValue(forKey: id) ?? Session(horizon: horizon)
     if proposal.floor > session.floor {
-      if proposal.floor - session.floor <= session.outputs.count {
-        for sequence in session.floor..<proposal.floor { session.outputs.removeValue(forKey: sequence) }
-      } else {
-        session.outputs = session.outputs.filter { $0.key >= proposal.floor }
-      }
       session.floor = proposal.floor
+      session.outputs = session.outputs.filter { $0.key >= proposal.floor }
     }
     let output = session.outputs[sequence] ?? apply()
     (session.outputs[sequence], session.lastIndex) = (output, index)
