@@ -1,4 +1,4 @@
-"""Two agents send each other many requests at once. UpgradeTests.swift starts them, and this file."""
+"""Two agents send each other many requests at once. UpgradeTests+Requests.swift starts them, and this file."""
 import os
 import queue
 import threading
