@@ -1,4 +1,5 @@
-"""Agents get SIGTERM while clients connect. ClientLoadTests.swift starts this file."""
+"""Clients call agents that are starting or stopping. ClientLoadTests.swift starts this file."""
+import http.client
 import os
 import re
 import socket
@@ -37,6 +38,22 @@ class Stops(unittest.TestCase):
             for client in clients:
                 client.join()
         self.assertEqual(agent.returncode, 0, log[-2000:])
+
+    def test_not_joined(self):
+        """An agent that cannot serve a call yet says when to repeat it."""
+        command = [os.environ["SHOAL_TEST_PROGRAM"], "agent", "--insecure", "--bind", "127.0.0.1:0", "--admin", "127.0.0.1:0"]
+        # This seed node accepts connections, and never answers.
+        with socket.create_server(("127.0.0.1", 0)) as seed:
+            command += ["--seed", f"127.0.0.1:{seed.getsockname()[1]}"]
+            with subprocess.Popen(command, env={"XDG_STATE_HOME": os.getcwd()}, stderr=subprocess.PIPE, text=True) as agent:
+                try:
+                    port = next(int(found[1]) for line in agent.stderr if (found := re.search(r"control API on \S+:(\d+)", line)))
+                    client = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+                    client.request("GET", "/v1/members")
+                    answer = client.getresponse()
+                finally:
+                    agent.kill()
+        self.assertEqual((answer.status, answer.getheader("Retry-After")), (503, "1"))
 
     def test_http(self):
         for _ in range(STOPS):
