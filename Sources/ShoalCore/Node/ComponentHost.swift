@@ -100,7 +100,7 @@ struct ComponentHost {
   /// Whether `finishStep`, `takeMessages` or `takeStates` have anything to do.
   var hasWork: Bool { residents.indices.contains { hasStep($0) || hasUnwritten($0) || hasSendable($0) } }
 
-  // The next three read single fields. As properties of a resident, each would copy all of it.
+  // These functions take an index, because a computed property of `Resident` would copy the whole resident.
 
   private func hasStep(_ index: Int) -> Bool { residents[index].isInStep || !residents[index].context.requests.isEmpty }
 
