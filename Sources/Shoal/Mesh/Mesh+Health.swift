@@ -111,7 +111,9 @@ extension Mesh {
     let (seats, quorum, hasPlacement) = (seats, quorum, living.contains(where: \.runsPlacement))
     facts.candidates = living.count { $0.couldCoordinate && !(hasPlacement && $0.lacksPlacement) }
     if !seats.isEmpty {
-      facts.quorum = .init(size: seats.count, missing: missingVoters().map(\.description))
+      let missing = missingVoters()
+      facts.quorum = .init(size: seats.count, missing: missing.map(\.description))
+      facts.quorum?.areEvicted = missing.allSatisfy { $0.name.flatMap(latestMember)?.leaveReason == .evicted }
       facts.quorum?.wantedSize = quorum.seatCount
       facts.quorum?.isRemembered = mayFoundAgain
       let unfit = seats.compactMap { $0.name.flatMap(member(named:)) }.filter(\.lacksPlacement).map(\.name)

@@ -39,6 +39,8 @@ package struct ClusterHealthInputs: Sendable {
     package var size: Int
     /// Absent voters of the quorum, by name if it is known.
     package var missing: [String]
+    /// Whether an operator has evicted all absent voters.
+    var areEvicted = false
     /// Whether another member can replace a voter that is gone.
     package var isOpen = false
     /// The number of voters in this member's settings. After `shoal recover`, `size` is lower.
@@ -200,11 +202,15 @@ package struct ClusterHealthInputs: Sendable {
       let effect =
         present == majority
         ? "One more failure loses the quorum." : "The quorum tolerates \(Self.failures(present - majority))."
-      return Finding(
-        level: .degraded, cause: cause, effect: effect,
-        remedy: quorum.isOpen
-          ? "Start it again, or start another server, which replaces it as a voter after --voter-timeout."
-          : "Start \(missing == 1 ? "it" : "them") again.")
+      let remedy =
+        switch (quorum.areEvicted, quorum.isOpen) {
+        case (true, true): "Start another server for each evicted voter."
+        case (true, false): "Start a server under the name of each evicted voter."
+        case (false, true):
+          "Start it again, or start another server, which replaces it as a voter after --voter-timeout."
+        case (false, false): "Start \(missing == 1 ? "it" : "them") again."
+        }
+      return Finding(level: .degraded, cause: cause, effect: effect, remedy: remedy)
     }
     let needed = majority - present
     return Finding(

@@ -59,8 +59,12 @@ struct AbsentMembers {
   /// Ends the wait for all members that are absent now.
   mutating func abandonAll() { abandoned = Set(since.keys) }
 
-  /// Whether an absent member gets its partitions back if it returns now.
-  func keepsClaim(_ id: NodeID, at now: Duration) -> Bool { since[id].map { now < $0 + returnTime } ?? false }
+  /// Whether an absent member gets its partitions back if it returns now. No partition waits for an evicted member,
+  /// once its permission to answer has run out.
+  func keepsClaim(_ id: NodeID, at now: Duration) -> Bool {
+    guard let since = since[id], now < since + returnTime else { return false }
+    return !abandoned.contains(id) || configuration.hasStores && now < since + Self.permissionTime
+  }
 
   func standing(of id: NodeID, at now: Duration) -> InSyncReplicaTracker.Standing {
     guard let since = since[id] else { return .living }

@@ -121,7 +121,11 @@ extension Fleet {
 
   /// Stops the servers, and then all workers for good. The servers' disks alone must bring the cluster back.
   private func shutDown() async throws {
-    for group in toss() ? [servers] : shuffled(servers).map({ [$0] }) { try await leave(group) }
+    for group in toss() ? [servers] : shuffled(servers).map({ [$0] }) {
+      let start = cluster.elapsed
+      try await leave(group)
+      guard cluster.elapsed < start + .seconds(8) else { throw BrokenStatement("the leave of \(group) has timed out") }
+    }
     try await pause(upTo: 20)
     await crash(workers)
     discard(workers)

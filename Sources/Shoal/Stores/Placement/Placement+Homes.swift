@@ -12,7 +12,8 @@ extension Placement {
       let count = living.count { $0.placementWeight > 0 && $0.region == home.region }
       guard count < (home.isBound ? map.copies : 1) else { continue }
       let stopsWrites = home.isBound && configuration.hasStores && count < min(2, map.copies)
-      let regions = Set(living.compactMap(\.region)).sorted().prefix(8).joined(separator: ", ")
+      let regions = Set(living.filter { !$0.lacksPlacement }.compactMap(\.region)).sorted().prefix(8).joined(
+        separator: ", ")
       findings.append(
         ClusterHealth.Finding(
           level: stopsWrites ? .failing : .degraded,
@@ -20,7 +21,7 @@ extension Placement {
             "The region \(home.region) is the home region of some keys, but has only \(count) \(count == 1 ? "member" : "members") for them.",
           effect: !home.isBound
             ? "Other regions own them." : stopsWrites ? "They cannot be written." : "They are under-replicated.",
-          remedy: "Start members with the tag region=\(home.region), or correct the home; the members' regions are: "
+          remedy: "Start servers with the tag region=\(home.region), or correct the home; the servers' regions are: "
             + "\(regions.isEmpty ? "none" : regions)."))
     }
     if !map.homes.hasRules(of: StoreHomeRegions(configuration)) {
