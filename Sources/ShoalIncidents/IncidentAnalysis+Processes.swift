@@ -98,6 +98,14 @@ extension IncidentAnalysis {
     }
   }
 
+  /// Whether only members that held a process dead have seen it leave.
+  private func isEvictedAfterDeath(_ id: NodeID, _ missed: [Reachability.Miss]) -> Bool {
+    let judges = Set(missed.filter(\.isDeath).map(\.observer))
+    return histories.allSatisfy { history in
+      judges.contains(history.name) || !history.observations.contains { $0.kind == .left && $0.id == id }
+    }
+  }
+
   /// Adds the cause for which a process has not answered again, and returns its time; nil if the process has answered.
   ///
   /// - Parameter restart: when the next process of its name started, if that is known.
@@ -110,7 +118,7 @@ extension IncidentAnalysis {
       return min(time, latest)
     }
     var missed = model.take { $0.id == id && $0.end.isInfinite }
-    if let leave = seen.first(where: { $0.kind == .left }) {
+    if let leave = seen.first(where: { $0.kind == .left }), !isEvictedAfterDeath(id, missed) {
       model.take { $0.id == id && $0.end > leave.time - period }
       return add(.leave, at: leave.time, as: "leave", "it left gracefully, or was evicted")
     }

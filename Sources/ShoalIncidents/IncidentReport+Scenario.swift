@@ -23,7 +23,9 @@ extension IncidentReport {
     }
     func time(_ seconds: Double) -> String { "\(ChartTextFormatter.plain((seconds * 10).rounded() / 10))s" }
     func named(_ role: String) -> Set<String> { Set((record.processes ?? []).filter { $0.role == role }.map(\.name)) }
-    let (workers, barred) = (named("worker"), named("notEligible"))
+    let seenWorkers = record.allHistories.flatMap(\.observations).filter { $0.isWorker == true }.compactMap(\.name)
+    let workers = named("worker").union(Set(seenWorkers).subtracting((record.processes ?? []).map(\.name)))
+    let barred = named("notEligible")
     var lines = [
       "reconstruction", "members\(words(names.filter { !workers.contains($0) } + names.filter(workers.contains)))",
     ]

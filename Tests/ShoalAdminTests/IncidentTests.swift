@@ -368,4 +368,32 @@ extension IncidentReport {
       #expect(history.observations.count == 1_000 && (290...310).contains(history.completeFrom))
     }
   }
+
+  @Test("the eviction of a crashed member does not hide its crash", arguments: 1...3 as ClosedRange<UInt64>)
+  func evicted(seed: UInt64) async throws {
+    let report = try await incident(seed: seed) { cluster in
+      let id = cluster[5].id
+      await cluster.crash(5)
+      try await cluster.run(for: .seconds(10))
+      try await cluster[2].evict(id)
+    }
+    #expect(summary(report) == ["crash node-5"])
+  }
+
+  @Test("a replay knows a departed worker that the reporting member has never met")
+  func formerWorker() async throws {
+    let report = try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      try await cluster.addMember { $0.coordination.role = .worker }
+      try await cluster.run(for: .seconds(5))
+      await cluster.leave(3)
+      try await cluster.run(for: .seconds(5))
+      try await cluster.restart(2)
+      try await cluster.run(for: .seconds(5))
+      return await IncidentReport(cluster[2], seconds: 14)
+    }
+    let servers = try #require(report.scenario().first { $0.hasPrefix("servers ") })
+    #expect(report.names.contains("node-3") && !servers.contains("node-3"))
+  }
 }

@@ -27,6 +27,7 @@ extension IncidentRecord {
         member?.name ?? event.coordinator?.name, member?.id, event.paths
       )
       if let member {
+        if member.quorumRole == .worker { observation.isWorker = true }
         guard kind != .restarted || ended.contains(member.name), kind != .cleared || absent.contains(member.id) else {
           continue
         }

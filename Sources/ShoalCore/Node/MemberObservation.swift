@@ -53,6 +53,8 @@ package struct MemberObservation: Codable, Sendable, Hashable {
   /// The name and the ID of the subject: the member that the observation is about.
   package var name: String?
   package var id: NodeID?
+  /// True if the subject of a change of status is a worker. The reporting member may not know the subject any more.
+  package var isWorker: Bool?
   /// The raw value of `Evidence.Paths`, for a suspicion, a death or failed probes.
   package var paths: UInt8?
   /// How many other members have confirmed a suspicion, a death or a failed probe.

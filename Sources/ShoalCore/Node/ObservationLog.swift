@@ -73,6 +73,7 @@ package struct ObservationLog {
     suspects.ids.remove(id)
     guard let known = engine.explanation(id), id != engine.myself.id else { return }
     var observation = make(kind, about: id, of: engine)
+    if engine.member(id)?.quorumRole == .worker { observation.isWorker = true }
     if kind == .suspected || kind == .died {
       (observation.paths, observation.witnesses) = (known.evidence?.paths.rawValue, known.evidence?.witnesses.count)
     } else {
