@@ -103,4 +103,21 @@ import Testing
     #expect(budgets.queuedCount == 0)
     withExtendedLifetime(place) {}
   }
+
+  @Test("uploads leave a quarter of the places to other calls, which pass them in the queue")
+  func uploads() async throws {
+    let budgets = APIConcurrencyLimits(
+      ordinary: 4, connections: 64, queueTime: .seconds(600), logger: LogLines().logger)
+    var uploads: [Place?] = []
+    for _ in 0..<3 { uploads.append(try await budgets.admit(.setEntry, bytes: 0, isArriving: true)) }
+    let upload = Task { try await budgets.admit(.setEntry, bytes: 0, isArriving: true) != nil }
+    while budgets.queuedCount == 0 { await Task.yield() }
+    var calls = [try await budgets.admit(.getEntry, bytes: 0)]
+    let queued = await queue(in: budgets)
+    calls.removeAll()
+    #expect(await queued.value && budgets.queuedCount == 1)
+    uploads.removeLast()
+    #expect(try await upload.value)
+    withExtendedLifetime(uploads) {}
+  }
 }

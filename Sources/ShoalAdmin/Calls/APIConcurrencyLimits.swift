@@ -33,7 +33,7 @@ package final class APIConcurrencyLimits: Sendable {
   /// - Parameters:
   ///   - ordinary: maximum number of calls that do not wait.
   ///   - connections: maximum number of open connections. Waits may take five eighths of them, and the queue up to a
-  ///     quarter. A sixteenth always stays free for renewals, probes and operators.
+  ///     quarter. A sixteenth stays for renewals, probes and operators.
   package init(ordinary: Int, connections: Int, queueTime: Duration = queueTime, logger: Logger) {
     let callers = min(connections / 4, connections * 5 / 16 - ordinary)
     let queue = ConcurrencyLimiter.QueueLimits(callers: callers, bytes: Self.queuedBytes, wait: queueTime)
@@ -52,16 +52,19 @@ package final class APIConcurrencyLimits: Sendable {
   ///
   /// - Parameters:
   ///   - bytes: the length of the request, which counts while the call is queued.
+  ///   - isArriving: whether the call has to wait for the rest of its request.
   ///   - isWanted: whether the client still waits, after the call was queued.
   /// - Throws: `AdminFailure` when the budget is used up, and the call gets no place by waiting. `CancellationError` when
   ///   its client has given up meanwhile.
   package func admit(
-    _ operation: ClientOperation, bytes: @autoclosure () -> Int, isWanted: () -> Bool = { true }
+    _ operation: ClientOperation, bytes: @autoclosure () -> Int, isArriving: Bool = false,
+    isWanted: () -> Bool = { true }
   ) async throws -> ConcurrencyLimiter.Place? {
     guard let kind = operation.rule.budget, let limiter = limiters[kind] else { return nil }
     if operation == .surveyStores, let place = surveys.enter() { return place }
-    if let place = limiter.enter() { return place }
-    let place = await limiter.enter(waitingWith: bytes())
+    let isSlow = isArriving && kind == .ordinary
+    if let place = limiter.enter(isSlow: isSlow) { return place }
+    let place = await limiter.enter(waitingWith: bytes(), isSlow: isSlow)
     guard isWanted(), !Task.isCancelled else { throw CancellationError() }
     if let place { return place }
     let isDue = lastWarning.withLock { last in
@@ -75,9 +78,11 @@ package final class APIConcurrencyLimits: Sendable {
         metadata: ["kind": "\(kind.rawValue)", "limit": "\(limiter.limit)"])
     }
     let queue = kind == .ordinary ? ", and the queue is full or too slow" : ""
-    throw AdminFailure(
-      .unavailable,
-      "\(limiter.limit) \(kind.rawValue) are in flight, which is the limit\(queue); retry, or use another agent.")
+    let load =
+      isSlow
+      ? "Too many calls or uploads are in flight"
+      : "\(limiter.limit) \(kind.rawValue) are in flight, which is the limit"
+    throw AdminFailure(.unavailable, "\(load)\(queue); retry, or use another agent.")
   }
 }
 #endif

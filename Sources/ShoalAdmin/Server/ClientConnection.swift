@@ -1,4 +1,5 @@
 #if Tools
+import HummingbirdCore
 import NIOCore
 import NIOHTTP1
 import Synchronization
@@ -6,7 +7,7 @@ import Synchronization
 /// Follows a client's connection to the HTTP API, so that a request stops waiting when its client has gone.
 ///
 /// It does not read the request's body for that, so the connection can be used for further requests.
-final class ClientConnection: ChannelDuplexHandler, Sendable {
+final class ClientConnection: ChannelDuplexHandler, IdleConnection {
   typealias InboundIn = HTTPServerRequestPart
   typealias InboundOut = HTTPServerRequestPart
   typealias OutboundIn = HTTPServerResponsePart
@@ -34,7 +35,9 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
   private let isNew = Atomic(true)
   /// Whether the server stops, and the connection stays open only for its first request.
   private let owesQuiesce = Atomic(false)
-  /// Whether no request was open at the latest `closeIfStillIdle`, and none has arrived since.
+  /// Whether the present request waits for a short body.
+  private let awaitsBody = Atomic(false)
+  /// Whether the connection was idle at the latest `closeIfStillIdle`, and no request has arrived since.
   private let wasIdle = Atomic(false)
   /// The bytes of the latest request's body that have arrived, and whether it has ended.
   private let body = Mutex((length: 0, hasEnded: false))
@@ -68,10 +71,22 @@ final class ClientConnection: ChannelDuplexHandler, Sendable {
     body.withLock { $0.hasEnded && openRequests.load(ordering: .relaxed) == 1 ? $0.length : nil }
   }
 
-  /// Closes the connection if it has been idle since the previous call. Call it on the channel's event loop.
+  /// Returns the request when its whole body has arrived. Until then, the connection counts as idle.
+  ///
+  /// - Throws: `CancellationError` if the connection ends first.
+  func readingBody(of request: Request) async throws -> Request {
+    awaitsBody.store(true, ordering: .relaxed)
+    defer {
+      awaitsBody.store(false, ordering: .relaxed)
+      wasIdle.store(false, ordering: .relaxed)
+    }
+    guard let body = try? await request.body.collect(upTo: .max) else { throw CancellationError() }
+    return Request(head: request.head, body: RequestBody(buffer: body))
+  }
+
   func closeIfStillIdle(_ channel: any Channel) {
     let unsent = try? channel.syncOptions?.getOption(.bufferedWritableBytes)
-    let isIdle = openRequests.load(ordering: .relaxed) == 0 && unsent == 0
+    let isIdle = (openRequests.load(ordering: .relaxed) == 0 || awaitsBody.load(ordering: .relaxed)) && unsent == 0
     if wasIdle.exchange(isIdle, ordering: .relaxed), isIdle { channel.close(promise: nil) }
   }
 

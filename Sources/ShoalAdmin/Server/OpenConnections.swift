@@ -1,15 +1,21 @@
 #if Tools
-import NIOCore
+package import NIOCore
 import Synchronization
+
+/// Knows whether a connection is in use.
+package protocol IdleConnection: AnyObject, Sendable {
+  /// Closes the connection if it has been idle since the previous call. Call it on the channel's event loop.
+  func closeIfStillIdle(_ channel: any Channel)
+}
 
 /// The connections of one port. While all are taken, it closes the idle ones, so that they cannot keep probes and
 /// renewals out.
-final class OpenConnections: Sendable {
+package final class OpenConnections: Sendable {
   /// Time for which a connection must be idle before it is closed to make room.
   private static let idleTime = Duration.seconds(1)
 
   private struct State {
-    var connections: [ObjectIdentifier: (handler: ClientConnection, channel: any Channel)] = [:]
+    var connections: [ObjectIdentifier: (handler: any IdleConnection, channel: any Channel)] = [:]
     var isMakingRoom = false
   }
 
@@ -17,10 +23,10 @@ final class OpenConnections: Sendable {
   private let state = Mutex(State())
 
   /// - Parameter limit: the number of connections at which the port accepts no further one.
-  init(limit: Int) { self.limit = limit }
+  package init(limit: Int) { self.limit = limit }
 
   /// Counts a connection until it closes.
-  func add(_ handler: ClientConnection, of channel: any Channel) {
+  package func add(_ handler: any IdleConnection, of channel: any Channel) {
     let id = ObjectIdentifier(handler)
     let hasFilled = state.withLock { state in
       state.connections[id] = (handler, channel)

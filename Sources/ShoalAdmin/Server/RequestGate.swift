@@ -12,7 +12,7 @@ struct RequestGate: RouterMiddleware {
   let meters: CallMeters
 
   private static let forwardedHost = HTTPField.Name("X-Forwarded-Host")!
-  /// Longest answer that a connection buffers without waiting for its client, in bytes.
+  /// Longest body of a request or an answer that a connection buffers without holding a place, in bytes.
   private static let bufferedBytes = 65_536
 
   func handle(
@@ -54,9 +54,15 @@ struct RequestGate: RouterMiddleware {
       authorization: request.headers[.authorization])
     if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
     let connection = ClientConnection.current
+    let length = Self.length(of: request)
+    let isArriving = length > 0 && operation.rule.budget == .ordinary && connection?.bodyLength == nil
+    let isShort = length <= Self.bufferedBytes
+    let request = isArriving && isShort ? try await connection?.readingBody(of: request) ?? request : request
     let place: ConcurrencyLimiter.Place?
     do {
-      place = try await budgets.admit(operation, bytes: Self.length(of: request)) { connection?.isClosed != true }
+      place = try await budgets.admit(operation, bytes: length, isArriving: isArriving && !isShort) {
+        connection?.isClosed != true
+      }
     } catch let error as AdminFailure {
       // Refused clients give their connections back, so that these are free for renewals and for operators.
       var refusal = try AdminErrors.answer(error)
@@ -94,7 +100,7 @@ struct RequestGate: RouterMiddleware {
 
   /// The length of a request's body; for a body in chunks that has not ended, that of the longest value.
   private static func length(of request: Request) -> Int {
-    request.headers[.contentLength].flatMap { Int($0) }
+    request.headers[.contentLength].map { Int($0) ?? .max }
       ?? (request.headers[.transferEncoding] == nil ? 0 : ClientConnection.current?.bodyLength ?? ByteStore.valueLimit)
   }
 

@@ -14,7 +14,7 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
   let address: AdminAddress
   /// Returns a context with the present certificate; nil without TLS.
   let makeContext: (@Sendable () -> NIOSSLContext)?
-  /// Counts open connections. Those beyond its limit are closed at once.
+  /// Counts open connections. Those beyond its limit are closed at once, until idle ones have made room.
   let connections: ConcurrencyLimiter
 
   var eventLoopGroup: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
@@ -27,6 +27,7 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
     configuration.rpc.maxRequestPayloadSize = GRPCRequestSizeLimit.bytes
     configuration.channelDebuggingCallbacks.onAcceptHTTP2Stream = { stream in
       stream.eventLoop.makeCompletedFuture {
+        try GRPCCallCounter.count(stream)
         try stream.pipeline.syncOperations.addHandler(GRPCRequestSizeLimit(), position: .first)
       }
     }
@@ -41,7 +42,8 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
     listenerConfigurator: HTTP2ServerTransport.ListenerConfigurator,
     connectionConfigurator: HTTP2ServerTransport.ConnectionConfigurator
   ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
-    try await ServerBootstrap(group: eventLoopGroup)
+    let open = OpenConnections(limit: connections.limit)
+    return try await ServerBootstrap(group: eventLoopGroup)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelOption(.backlog, value: Int32(connections.limit))
       .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
@@ -49,6 +51,9 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
         let configured = channel.eventLoop.makeCompletedFuture { () -> Void in
           guard let place = connections.enter() else { throw ChannelError.ioOnClosedChannel }
           channel.closeFuture.whenComplete { _ in withExtendedLifetime(place) {} }
+          let counter = GRPCCallCounter()
+          try channel.pipeline.syncOperations.addHandler(counter)
+          open.add(counter, of: channel)
           if let makeContext {
             try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: makeContext()))
           }

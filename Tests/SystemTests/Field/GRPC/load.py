@@ -1,5 +1,6 @@
 """Many clients wait at one agent, over HTTP and gRPC. ClientLoadTests.swift starts the agent, and this file."""
 import concurrent.futures
+import contextlib
 import http.client
 import itertools
 import json
@@ -45,6 +46,24 @@ class Client:
 
     def ask(self, method, path, body=None):
         return self.send(method, path, body).answer()
+
+
+def begin(store, key, header, body=""):
+    """Sends the head of a write on a new connection, and as much of its body as is given."""
+    client = socket.create_connection(ADDRESS, timeout=90)
+    head = f"PUT /v1/stores/{store}/entries/{key} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {BEARER}\r\n{header}"
+    client.sendall(f"{head}\r\n\r\n{body}".encode())
+    return client
+
+
+def finish(clients, rest):
+    """Sends the rest of their bodies, and returns the status lines of the answers."""
+    for client in clients:
+        client.sendall(rest)
+    lines = {client.recv(12) for client in clients}
+    for client in clients:
+        client.close()
+    return lines
 
 
 def setUpModule():
@@ -138,46 +157,65 @@ class Load(unittest.TestCase):
 
     def test_http_burst(self):
         """Writes that arrive at once are queued, and none is refused."""
-        writers = [Client() for _ in range(WAITERS)]
-        for number, writer in enumerate(writers):
-            writer.connection.putrequest("PUT", f"/v1/stores/burst/entries/{number}")
-            writer.connection.putheader("Authorization", BEARER)
-            writer.connection.putheader("Content-Length", "1")
-            # Without its body, a request keeps its place.
-            writer.connection.endheaders()
+        writers = [begin("burst", key, "Content-Length: 1") for key in range(WAITERS)]
         for path in "/live", "/v1/members", "/v1/health", "/v1/locks":
             self.assertEqual(Client().ask("GET", path)[0], 200, path)
-        for writer in writers:
-            writer.connection.send(b"x")
-        self.assertEqual({writer.answer()[0] for writer in answered(writers)}, {204})
+        self.assertEqual(finish(writers, b"x"), {b"HTTP/1.1 204"})
 
     def test_http_chunked_burst(self):
         """Short bodies without Content-Length count by their length in the queue."""
-        def begin(key, rest):
-            client = socket.create_connection(ADDRESS, timeout=90)
-            self.addCleanup(client.close)
-            client.sendall(f"PUT /v1/stores/chunks/entries/{key} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {BEARER}\r\n{rest}".encode())
-            return client
+        # These take all places of the calls whose bodies still arrive.
+        holders = [begin("chunks", key, "Transfer-Encoding: chunked") for key in range(48)]
+        body = "1\r\nx\r\n0\r\n\r\n"
+        writers = [begin("chunks", key, "Transfer-Encoding: chunked", body) for key in range(200)]
+        self.assertEqual(finish(writers, b"") | finish(holders, body.encode()), {b"HTTP/1.1 204"})
 
-        holders = [begin(key, "Content-Length: 1\r\n\r\n") for key in range(64)]
-        writers = [begin(key, "Transfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n") for key in range(200)]
-        self.assertEqual(Client().ask("GET", "/live")[0], 200)
-        for holder in holders:
-            holder.sendall(b"x")
-        self.assertEqual({client.recv(12) for client in holders + writers}, {b"HTTP/1.1 204"})
+    def test_http_stalled(self):
+        """Uploads that stall keep no other call waiting, and are made when their bodies come."""
+        for length in 1, 1 << 20, 1 << 63:
+            stalled = [begin("stalled", key, f"Content-Length: {length}") for key in range(128)]
+            writers = [begin("burst", key, "Content-Length: 1") for key in range(200)]
+            self.assertEqual(finish(writers, b"x"), {b"HTTP/1.1 204"})
+            # The first uploads have places. The others may have been refused.
+            if length < 1 << 63:
+                self.assertEqual(finish(stalled[:1], b"x" * length), {b"HTTP/1.1 204"})
+            for client in stalled:
+                client.close()
 
     def test_http_idle(self):
         """Idle clients that have taken all connections make room for a probe, and a waiting client keeps its own."""
         token = Client().ask("PUT", "/v1/locks/e?lease=600")[1]["token"]
         waiter = Client().send("PUT", "/v1/locks/e?lease=1&wait=60")
-        for _ in range(4200):
-            self.addCleanup(socket.create_connection(ADDRESS).close)
-        probe = Client()
-        # After 30 s, idle connections are closed in any case.
-        probe.connection.sock.settimeout(20)
-        self.assertEqual(probe.ask("GET", "/live")[0], 200)
+        for connect in lambda: socket.create_connection(ADDRESS), lambda: begin("idle", "k", "Content-Length: 1"):
+            with contextlib.ExitStack() as idle:
+                for _ in range(4200):
+                    idle.enter_context(connect())
+                probe = Client()
+                # After 30 s, idle connections are closed in any case.
+                probe.connection.sock.settimeout(20)
+                self.assertEqual(probe.ask("GET", "/live")[0], 200)
         self.assertEqual(Client().ask("DELETE", f"/v1/locks/e?token={token}")[0], 204)
         self.assertEqual(waiter.answer()[0], 200)
+
+    def test_grpc_idle(self):
+        """Idle clients that have taken all connections make room for a new one, and a waiting client keeps its own."""
+        def connect():
+            channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"], [("grpc.use_local_subchannel_pool", 1)])
+            self.addCleanup(channel.close)
+            return ShoalStub(channel)
+
+        request, first = pb.AcquireLockRequest(name="f", lease_seconds=600, wait_seconds=120), connect()
+        token = first.AcquireLock(request, metadata=TOKEN).token
+        waiter = first.AcquireLock.future(request, metadata=TOKEN)
+        host, _, port = os.environ["SHOAL_TEST_A"].rpartition(":")
+        for _ in range(4200):
+            idle = socket.create_connection((host, int(port)))
+            self.addCleanup(idle.close)
+            # HTTP/2's greeting, and empty settings.
+            idle.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0")
+        # After 50 s, these connections are closed in any case, because they answer no ping.
+        connect().ReleaseLock(pb.ReleaseLockRequest(name="f", token=token), metadata=TOKEN, timeout=30, wait_for_ready=True)
+        self.assertGreater(waiter.result().token, token)
 
     def test_grpc_burst(self):
         """Writes that arrive at once on one channel are queued, and none is refused."""
