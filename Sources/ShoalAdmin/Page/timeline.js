@@ -74,7 +74,7 @@ const goodbyes = { evicted: 'was evicted', nameConflict: 'left: an older process
 const reigns = {
   left: 'the previous one left', died: 'the previous one died', isolated: 'the previous one was isolated',
   leaseLost: 'the previous one lost its majority', drained: 'the previous one is draining',
-  abdicated: 'the previous one stepped down', forced: 'an operator asked for an election',
+  abdicated: 'the previous one stepped down', forced: 'an operator asked for an election or a restore',
 };
 
 // Functions that describe each kind of event for the timeline: [lane, sign, text, name]. Without a name, the line

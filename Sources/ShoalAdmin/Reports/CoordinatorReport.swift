@@ -146,7 +146,7 @@ extension CoordinatorReport {
     case "merged": "a network partition healed"
     case "drained": "the previous coordinator was drained or impaired"
     case "abdicated": "the previous coordinator stepped down"
-    case "forced": "an operator forced an election"
+    case "forced": "an operator forced an election, or restored a backup"
     default: "this agent did not see the previous term end"
     }
   }

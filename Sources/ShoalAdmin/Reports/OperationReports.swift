@@ -68,10 +68,13 @@ package struct HandoverReport: Codable, Sendable, Hashable {
   package var vote: Bool
   /// Whether other members are taking over. False when they have, or when none can.
   package var pending: Bool
+  /// True if the member goes on voting, because no other member can take its vote; otherwise nil.
+  package var keepsVote: Bool?
 
   init(of member: Member, in mesh: Mesh) {
     let rest = mesh.handover(of: member)
     (partitions, vote, pending) = (rest.partitions, rest.hasVote, rest.isPending)
+    keepsVote = !rest.hasVote && mesh.seats.contains { $0.name == member.name } ? true : nil
   }
 
   /// Says whether a member is drained, or what it still has. Older agents report no handover.

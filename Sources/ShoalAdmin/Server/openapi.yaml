@@ -1257,6 +1257,7 @@ components:
         kind: {type: string, description: "suspected, cleared, died, left, replaced, coordinator, isolated, stalled, lostPings, restarted, late, missed, bypassed, heard, silence, withoutUDP, withoutTCP or other."}
         name: {type: string, description: The member that it is about.}
         id: {type: string}
+        isWorker: {type: boolean, description: True if that member is a worker.}
         paths: {type: integer}
         witnesses: {type: integer}
         seconds: {type: number, description: The length.}
@@ -1315,6 +1316,7 @@ components:
         partitions: {type: integer}
         vote: {type: boolean}
         pending: {type: boolean, description: "False when others have taken over, or none can."}
+        keepsVote: {type: boolean, description: "True if the member goes on voting, because no other member can take its vote."}
     Eviction:
       type: object
       required: [name, id, status]

@@ -37,7 +37,8 @@ struct DetachCommand: ParsableCommand {
     }
     try StandardOutput.say(
       "The agent is detached from \(result.cluster.map { "the cluster \($0)" } ?? "its cluster"). Its files are in "
-        + "\(result.folders.joined(separator: " and ")). Correct its seeds, and start it.")
+        + "\(result.folders.joined(separator: " and ")). It will start as a new member, with the seeds in its settings."
+    )
   }
 }
 #endif

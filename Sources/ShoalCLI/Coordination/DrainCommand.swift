@@ -88,6 +88,9 @@ struct DrainCommand: AsyncParsableCommand {
         "No member can take the partitions of \(report.name), so do not delete its data. Start or undrain another member."
       )
     }
+    guard report.handover?.keepsVote == true else { return }
+    StandardError.say(
+      "\(report.name) keeps its vote, which no other member can take now. While it is down, a voter is missing.")
   }
 }
 

@@ -60,7 +60,7 @@ public enum ReignReason: UInt8, Sendable, Hashable, BitwiseCopyable, CaseIterabl
   case drained = 7
   /// An operator told the coordinator to step down and hand over to another member.
   case abdicated = 8
-  /// An operator forced a new election.
+  /// An operator forced a new election, or restored a backup.
   case forced = 9
   /// The new coordinator did not see why the previous one stopped, or the reason comes from a later version.
   case other = 255

@@ -83,6 +83,9 @@ extension DataFieldTests {
         try await cluster.shell(#"grep -q shoal.deb installed; [ -z "$(ss -Hlun)" ]"#, on: Self.hosts)
         try await cluster.awaitHealth(of: Self.hosts)
         try await cluster.awaitEntries(at: "db-2")
+        try await cluster.shell(
+          "shoal drain db-2 2>&1 | grep 'db-2 keeps its vote' && shoal undrain db-2", on: ["db-1"])
+        try await cluster.awaitHealth(of: Self.hosts)
 
         guard BuiltPrograms.lastRelease != nil else { return }
         // The table "Before a rollback" asks for these changes.
