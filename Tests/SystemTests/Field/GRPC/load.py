@@ -204,7 +204,7 @@ class Load(unittest.TestCase):
             self.addCleanup(channel.close)
             return ShoalStub(channel)
 
-        request, first = pb.AcquireLockRequest(name="f", lease_seconds=600, wait_seconds=120), connect()
+        request, first = pb.AcquireLockRequest(name="f", lease_seconds=600, wait_seconds=60), connect()
         token = first.AcquireLock(request, metadata=TOKEN).token
         waiter = first.AcquireLock.future(request, metadata=TOKEN)
         host, _, port = os.environ["SHOAL_TEST_A"].rpartition(":")
