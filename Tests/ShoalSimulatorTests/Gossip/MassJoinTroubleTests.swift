@@ -18,7 +18,7 @@ import Testing
 
   @Test(
     "joiners that leave soon after their seed node has restarted in a mass join are not declared dead",
-    arguments: [972, 5_500_427, 5_500_493, 5_500_496, 5_500_512, 5_500_560, 5_500_586, 5_500_696] as [UInt64])
+    arguments: 901...LongSearch.seeds(908, long: 1_200) as ClosedRange<UInt64>)
   func leaveAfterRestart(seed: UInt64) {
     var conditions = NetworkConditions.lossy(percent: 5)
     conditions.latency = .milliseconds(5)
@@ -26,12 +26,31 @@ import Testing
     let first = world.start(1)
     _ = world.run(until: { $0.isOneView && $0.admittedCount == 1 }, limit: .seconds(60))
     for number in 0..<34 { world.join("late-\(number)", through: first) }
-    let leavers = [0, 1, 5, 11, 14, 16, 19, 26, 32].map { "late-\($0)" }
+    var random = PRNG(seed: seed)
+    let leavers = (0..<34).filter { _ in random.below(3) == 0 }.map { "late-\($0)" }
+    let restart = Duration.milliseconds(random.below(400))
     world.schedule([
-      .at(.nanoseconds(284_153_870), .restart(.named(first), .stale)), .at(.milliseconds(939), .leave(.named(leavers))),
+      .at(restart, .restart(.named(first), .stale)),
+      .at(restart + .milliseconds(random.below(1_500)), .leave(.named(leavers))),
     ])
     world.run(for: .seconds(8))
     #expect(world.verify().map(\.description) == [])
+  }
+
+  @Test(
+    "a refused connection proves a death at once, except just after a mass join, when a leave may still be on its way",
+    arguments: [false, true], 1...3 as ClosedRange<UInt64>)
+  func refusals(isSettled: Bool, seed: UInt64) {
+    let world = World(seed: seed)
+    world.start(1)
+    world.run(for: .seconds(1))
+    for number in 0..<34 { world.join("late-\(number)", through: ["node-0"]) }
+    world.run(for: isSettled ? .seconds(10) : .milliseconds(500))
+    var hasDied = false
+    world.onEvent = { _, _, event in if case .died = event { hasDied = true } }
+    for number in 0..<5 { world.crash("late-\(number)", .process) }
+    let time = world.run(until: { _ in hasDied }, limit: .seconds(20))
+    #expect(time.map { $0 < .seconds(2) } == isSettled)
   }
 
   /// Starts one joiner, and kills the seed node before it has sent the member list.
