@@ -200,7 +200,7 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
-budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says. Installs what is missing.
+budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says. Needs an idle machine, because load changes the batches.
 	@command -v valgrind >/dev/null || bash -ec 'source scripts/apt; install_packages "instructions are counted on Linux alone" valgrind'
 	.build/release/shoal-bench budget --rounds 1 --hold bench/results/budget.json
 
