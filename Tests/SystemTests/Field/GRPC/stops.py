@@ -8,13 +8,15 @@ import threading
 import unittest
 
 STOPS = 30
+# The temporary folder to which the test has written this file. The agents keep their tokens there.
+FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 
 class Stops(unittest.TestCase):
     def stop_amid_connections(self, service):
         command = [os.environ["SHOAL_TEST_PROGRAM"], "agent", "--dev", "--bind", "127.0.0.1:0"]
         command += ["--admin", "127.0.0.1:0", "--grpc", "127.0.0.1:0"]
-        environment = {"XDG_STATE_HOME": os.getcwd(), "SWIFT_BACKTRACE": "enable=no"}
+        environment = {"XDG_STATE_HOME": FOLDER, "SWIFT_BACKTRACE": "enable=no"}
         with subprocess.Popen(command, env=environment, stderr=subprocess.PIPE, text=True) as agent:
             port = next(int(found[1]) for line in agent.stderr if (found := re.search(service + r" on \S+:(\d+)", line)))
             busy = threading.Event()
@@ -45,7 +47,7 @@ class Stops(unittest.TestCase):
         # This seed node accepts connections, and never answers.
         with socket.create_server(("127.0.0.1", 0)) as seed:
             command += ["--seed", f"127.0.0.1:{seed.getsockname()[1]}"]
-            with subprocess.Popen(command, env={"XDG_STATE_HOME": os.getcwd()}, stderr=subprocess.PIPE, text=True) as agent:
+            with subprocess.Popen(command, env={"XDG_STATE_HOME": FOLDER}, stderr=subprocess.PIPE, text=True) as agent:
                 try:
                     port = next(int(found[1]) for line in agent.stderr if (found := re.search(r"control API on \S+:(\d+)", line)))
                     client = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
