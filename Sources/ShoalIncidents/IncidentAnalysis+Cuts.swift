@@ -37,7 +37,8 @@ extension IncidentAnalysis {
       let costs = costsOfBlame(at: moment, active)
       let blamed = links.smallestCause { costs[$0] ?? 1 }
       work += blamed.count * model.misses.count / 4
-      let cuts = blamed.sorted().compactMap { cut(of: $0, among: blamed, active) }
+      let earlier = otherCuts(in: (active.first?.start ?? moment) - period...moment, beside: blamed)
+      let cuts = blamed.sorted().compactMap { cut(of: $0, among: blamed, active, after: earlier) }
       let spans = Dictionary(uniqueKeysWithValues: cuts.map { ($0.name, $0.start - period...$0.end) })
       model.take { miss in
         miss.start <= moment && moment <= miss.end
@@ -97,8 +98,29 @@ extension IncidentAnalysis {
     return true
   }
 
+  /// The times in which members that are not blamed were cut off themselves, as far as these times touch a window.
+  private func otherCuts(in window: ClosedRange<Double>, beside blamed: Set<String>) -> [String: [ClosedRange<Double>]]
+  {
+    var spans: [String: [ClosedRange<Double>]] = [:]
+    let misses = model.misses.filter {
+      $0.start <= window.upperBound && $0.end >= window.lowerBound && !blamed.contains($0.observer)
+        && !blamed.contains($0.subject)
+    }
+    let links = BrokenLinks(misses.map { ($0.observer, $0.subject) })
+    // A single link does not tell which of its ends had the fault.
+    let suspects = links.smallestCause { _ in 1 }.filter { links.peers(of: $0).count > 1 }
+    for miss in misses {
+      for name in [miss.observer, miss.subject] where suspects.contains(name) {
+        spans[name, default: []].append(miss.start...max(miss.start, miss.last))
+      }
+    }
+    return spans
+  }
+
   /// Finds when and how a blamed member was cut off from the members that are not blamed.
-  private func cut(of name: String, among blamed: Set<String>, _ active: [Miss]) -> Cut? {
+  private func cut(
+    of name: String, among blamed: Set<String>, _ active: [Miss], after earlier: [String: [ClosedRange<Double>]]
+  ) -> Cut? {
     func crosses(_ miss: Miss) -> Bool { miss.peer(of: name).map { !blamed.contains($0) } ?? false }
     guard let moment = active.last(where: crosses)?.start else { return nil }
     let (crossing, silences) = (model.misses.filter(crosses), model.silences[name] ?? [])
@@ -122,10 +144,15 @@ extension IncidentAnalysis {
       chain.append(miss)
       reach = max(reach, miss.end)
     }
-    // A miss that began while the other member was stalled may last into the cut, but does not tell its beginning.
+    // A miss that began in a fault of the other member may last into the cut, but does not tell its beginning.
     let stalls = causes.filter { [.pause, .freeze].contains($0.kind) }
     let opening = chain.first { miss in
-      miss.subject == name || !stalls.contains { $0.touches(miss.subject, from: miss.start, to: miss.start + period) }
+      let wasCutOff = earlier[miss.peer(of: name) ?? name]?.contains {
+        $0.overlaps(miss.start - period...miss.start + period)
+      }
+      return wasCutOff != true
+        && (miss.subject == name
+          || !stalls.contains { $0.touches(miss.subject, from: miss.start, to: miss.start + period) })
     }
     guard let first = (opening ?? chain.first)?.start, let last = chain.map(\.last).max() else { return nil }
     let silence = silences.filter { $0.start <= last && $0.end >= first }

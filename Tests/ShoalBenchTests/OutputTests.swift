@@ -214,8 +214,8 @@ import Testing
   }
 
   @Test(
-    "a UDP block amid loss is no cut, and a cut does not begin with an earlier pause of another member",
-    arguments: [(1, 100_107), (2, 100_941), (2, 100_903)])
+    "a UDP block amid loss is no cut, and a cut does not begin with an earlier pause or cut of another member",
+    arguments: [(1, 100_107), (2, 100_941), (2, 100_903), (2, 2_701_031_654)])
   func diagnosis(faults: Int, seed: Int) async throws {
     _ = try await bench(
       "diagnose --faults \(faults) --runs 1 --seed \(seed) --expect right.mean==1 --expect silent_differences.max==0")
