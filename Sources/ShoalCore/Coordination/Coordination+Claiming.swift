@@ -39,7 +39,7 @@ extension Coordination {
   mutating func standDownIfDue(in context: inout EngineContext) {
     guard context.members.me.reign != nil, context.phase == .admitted else {
       // The refutation of a death removes the claim of a suspended member.
-      if context.members.me.reign == nil { role = ElectionRole(withoutClaim: lease) }
+      if context.members.me.reign == nil { role.stepDown() }
       // A coordinator that leaves the cluster gives its lease back, so that another member can get one soon.
       if context.phase == .leaving { releaseLease(in: &context) }
       return
@@ -48,7 +48,7 @@ extension Coordination {
     if role.isCoordinator, !mayCoordinate(in: context) || !isNamed { context.counters.reignsEnded += 1 }
     guard mayCoordinate(in: context) else {
       releaseLease(in: &context)
-      role = .suspended(nil)
+      role.suspend()
       return
     }
     guard !isNamed else { return }
@@ -174,7 +174,7 @@ extension Coordination {
   /// Publishes in this member's record that it coordinates, or no longer does. Only the change is sent, as a
   /// `MemberRecordDelta`.
   mutating func publishTerm(_ claim: TermClaim?, in context: inout EngineContext) {
-    role = claim == nil ? ElectionRole(withoutClaim: lease) : .coordinator(lease)
+    if claim == nil { role.stepDown() } else { role.becomeCoordinator() }
     let me = context.members.me
     context.publish(me.with(incarnation: me.incarnation + 1, reign: .some(claim)), asChange: true)
   }

@@ -29,12 +29,12 @@ extension Coordination {
   mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     guard context.settings.isCoordinating else { return standBackWithoutCoordination(after: change, in: &context) }
     guard context.cluster.uid == nil, context.members.isOccupied(change.index),
-      let uid = context.members.record(change.index).cluster, uid != removedQuorum?.cluster,
+      let uid = context.members.record(change.index).cluster, uid != votes.removedQuorum?.cluster,
       // Otherwise one stray member would give its UID to a running cluster of an earlier release.
-      !knowsTerms || vote.seats?.change ?? .max >= VoterSet.changesForUID,
+      !votes.knowsTerms || votes.list?.change ?? .max >= VoterSet.changesForUID,
       context.hasQuorum || hasMostServers(like: context.members.record(change.index), in: context)
     else { return }
-    let isFresh = !knowsTerms
+    let isFresh = !votes.knowsTerms
     adopt(uid, in: &context)
     if isFresh { askForPast(also: change.index, in: &context) }
   }
@@ -52,10 +52,12 @@ extension Coordination {
   /// Takes a decided UID. The cluster has had a coordinator then, so voters that this member has known before are not
   /// the cluster's.
   mutating func adopt(_ uid: ClusterUID, in context: inout EngineContext) {
-    (context.cluster.uid, context.hasQuorum, knowsTerms) = (uid, true, true)
-    if let seats = vote.seats, seats.change < VoterSet.changesForUID || context.cluster.isForeign(seats.cluster) {
+    context.cluster.uid = uid
+    context.hasQuorum = true
+    votes.noteElection()
+    if let seats = votes.list, seats.change < VoterSet.changesForUID || context.cluster.isForeign(seats.cluster) {
       releaseLease(in: &context)
-      vote.forgetVoters()
+      votes.forgetList()
     }
     remember(in: &context)
   }
@@ -72,7 +74,7 @@ extension Coordination {
   /// so only by chance.
   func publishUID(in context: inout EngineContext) {
     let (me, uid) = (context.members.me, context.cluster.uid)
-    guard me.cluster != uid, context.settings.isCoordinating, uid == nil || vote.seats != nil,
+    guard me.cluster != uid, context.settings.isCoordinating, uid == nil || votes.list != nil,
       context.random.below(context.members.livingCount) < Self.publishersPerPeriod
     else { return }
     let newer = me.with(incarnation: me.incarnation + 1).withoutCluster().with(cluster: uid).shortened()
@@ -81,7 +83,7 @@ extension Coordination {
 
   /// Makes this worker a member of another cluster. Its record says so at once, so that the former cluster refuses it.
   mutating func move(to uid: ClusterUID, in context: inout EngineContext) {
-    vote.forgetVoters()
+    votes.forgetList()
     (partitions, isNewcomer) = (PartitionSummaryPublisher(storesEpoch: nil), true)
     context.cluster = ClusterUIDGuard()
     adopt(uid, in: &context)

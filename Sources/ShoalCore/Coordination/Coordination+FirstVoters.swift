@@ -11,7 +11,8 @@ extension Coordination {
   /// Whether the cluster waits for its first list of voters, as far as this member knows.
   private func awaitsFirstVoters(in context: borrowing EngineContext) -> Bool {
     guard case .expectedSize = context.settings.quorum, context.settings.isCoordinating else { return false }
-    return context.hasQuorum && vote.seats == nil && !knowsTerms && context.phase == .admitted && !context.isDownloading
+    return context.hasQuorum && votes.list == nil && !votes.knowsTerms && context.phase == .admitted
+      && !context.isDownloading
   }
 
   /// Chooses the first voters, if this member has founded the cluster and enough members have joined.

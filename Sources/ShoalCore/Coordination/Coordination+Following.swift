@@ -52,10 +52,10 @@ extension Coordination {
       return
     }
     if context.settings.election == nil { deriveCoordinator(in: &context) } else { followMandate(in: &context) }
-    let before = (context.hasQuorum, vote.seats?.change)
+    let before = (context.hasQuorum, votes.list?.change)
     followTerm(in: &context)
     // The coordinator's claim may have brought a quorum or other voters.
-    if before != (context.hasQuorum, vote.seats?.change) {
+    if before != (context.hasQuorum, votes.list?.change) {
       deriveCoordinator(in: &context)
       followTerm(in: &context)
     }
@@ -96,7 +96,7 @@ extension Coordination {
       isProvingLinks: context.isProvingLinks,
       isPullingTable: context.isDownloading, isHandoverOver: terms.isHandoverOver,
       keepsTermForJobs: keepsTermForJobs(in: context), operations: operators.version,
-      voterChanges: vote.seats?.change, isOutnumbered: context.cluster.isOutnumbered)
+      voterChanges: votes.list?.change, isOutnumbered: context.cluster.isOutnumbered)
   }
 
   /// Finds the member that should coordinate: the first living candidate in the policy's order. Compares only new
@@ -181,7 +181,7 @@ extension Coordination {
     terms.follow(after, ending: reason, in: context)
     if after != nil { isNewcomer = false }
     context.counters.coordinatorChanges += 1
-    if context.settings.remembers { remember(in: &context) } else { voterNames.update(for: vote.seats, in: context) }
+    if context.settings.remembers { remember(in: &context) } else { votes.updateNames(in: context) }
     context.outbox.events.append(.coordinatorChanged(after))
   }
 

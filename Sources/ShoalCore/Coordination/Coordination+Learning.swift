@@ -5,7 +5,8 @@ extension Coordination {
 
   func listRule(in context: borrowing EngineContext) -> VoterListRule {
     VoterListRule(
-      known: vote.seats, knowsTerms: knowsTerms, cluster: context.cluster.uid, hasFollowed: terms.highestEpoch > 0)
+      known: votes.list, knowsTerms: votes.knowsTerms, cluster: context.cluster.uid, hasFollowed: terms.highestEpoch > 0
+    )
   }
 
   /// Stores a list of voters if `VoterListRule` accepts it, and gives up a lease that rests on an older list.
@@ -14,8 +15,8 @@ extension Coordination {
   mutating func learn(
     _ seats: VoterSet, from source: VoterListRule.Source, names: [String] = [], in context: inout EngineContext
   ) {
-    let isNew = vote.take(seats, from: source, by: listRule(in: context))
-    if !names.isEmpty { voterNames.update(for: vote.seats, told: names, in: context) }
+    let isNew = votes.take(seats, from: source, by: listRule(in: context))
+    if !names.isEmpty { votes.updateNames(told: names, in: context) }
     guard isNew else { return }
     if lease?.seats.replaces(seats, isHeld: false) == false { releaseLease(in: &context) }
     remember(in: &context)
@@ -25,7 +26,7 @@ extension Coordination {
   mutating func takeVoters(
     _ seats: VoterSet, names: [String], answering sequence: UInt32, in context: inout EngineContext
   ) {
-    let (before, isPast) = (vote.seats, voterQueries.asksForPast(sequence))
+    let (before, isPast) = (votes.list, voterQueries.asksForPast(sequence))
     if isPast || lease?.isHeld == false {
       // A candidate that is no voter has its first list only in its lease.
       guard isPast || seats != lease?.seats else { return }
@@ -33,8 +34,8 @@ extension Coordination {
     } else if lease == nil, voterQueries.asksForVoters(sequence) {
       learn(seats, from: .member, names: names, in: &context)
     }
-    guard vote.seats != before else { return }
-    knowsTerms = knowsTerms || isPast
+    guard votes.list != before else { return }
+    if isPast { votes.noteElection() }
     voterQueries.votersAnswered()
     armCoordination(at: context.now, in: &context)
   }
@@ -73,9 +74,9 @@ extension Coordination {
   mutating func askForPast(also informed: SlotIndex? = nil, in context: inout EngineContext) {
     guard context.members.livingCount > 1, context.settings.isCoordinating else { return }
     var count = VoterDiscovery.askedLimit
-    if !knowsTerms {
-      guard case .expectedSize = context.settings.quorum, vote.seats?.change ?? 0 == 0 else { return }
-    } else if vote.seats == nil {
+    if !votes.knowsTerms {
+      guard case .expectedSize = context.settings.quorum, votes.list?.change ?? 0 == 0 else { return }
+    } else if votes.list == nil {
       guard context.cluster.uid != nil else { return }
     } else {
       guard reign == nil, named == nil || terms.vacantPeriods >= Self.doubtPeriods else { return }

@@ -24,7 +24,7 @@ extension Coordination {
   /// configured voters, or nil.
   func seats(in context: borrowing EngineContext) -> VoterSet? {
     guard context.hasQuorum else { return nil }
-    return vote.seats ?? context.settings.voters.map { VoterSet(names: $0) }
+    return votes.list ?? context.settings.voters.map { VoterSet(names: $0) }
   }
 
   // MARK: Attempts to get a lease
@@ -41,8 +41,8 @@ extension Coordination {
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
   /// cluster has ever had. The list is nil while none can be made.
   private func votersToClaim(in context: borrowing EngineContext) -> (VoterSet?, isFirst: Bool) {
-    if let seats = vote.seats { return (seats, seats.change == 0 && !knowsTerms) }
-    return knowsTerms ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
+    if let seats = votes.list { return (seats, seats.change == 0 && !votes.knowsTerms) }
+    return votes.knowsTerms ? (nil, false) : (context.settings.voters.map { VoterSet(names: $0) }, true)
   }
 
   /// Asks the voters for a lease under a new epoch. This member's own vote, if it has one, comes first.
@@ -53,12 +53,12 @@ extension Coordination {
       epoch: epoch, reason: reason, seats: seats, isFirst: isFirst, leaseTime: context.settings.leaseTime,
       now: context.now)
     lease.nextRound = context.now
-    self.lease = lease
+    role.campaign(for: lease)
     context.members.note(epoch: epoch)
     context.counters.leaseAttempts += 1
     let request = lease.request
     if verdict(on: request, by: context.members.me.id, in: context) == .granted,
-      grant(request, to: context.members.me.id, in: context)
+      votes.grant(request, to: context.members.me.id, now: context.now)
     {
       writes.holdLease()
       remember(in: &context)
@@ -84,7 +84,7 @@ extension Coordination {
     let sequence = context.drawSequence()
     lease.beginRound(sequence: sequence, now: context.now)
     lease.nextRound = context.now + lease.roundInterval(at: context.now)
-    self.lease = lease
+    role.updateLease { $0 = lease }
     let request = lease.request
     for name in lease.seats.names + (lease.before?.names.filter { !lease.seats.contains($0) } ?? []) {
       guard name != context.members.me.nameHash, let index = context.members.table.livingHolder(ofName: name),
@@ -102,7 +102,7 @@ extension Coordination {
     _ request: LeaseRequest, sequence: UInt32, in context: inout EngineContext
   ) {
     guard verdict(on: request, by: context.members.me.id, in: context) == .granted else { return }
-    if grant(request, to: context.members.me.id, in: context) { remember(in: &context) }
+    if votes.grant(request, to: context.members.me.id, now: context.now) { remember(in: &context) }
     // This member's own vote counts only once it is saved to disk. Until then, leave it to a later round of requests.
     guard !context.settings.remembers || writes.isSaved else { return }
     takeGrant(by: context.members.me.nameHash, sequence: sequence, in: &context)
@@ -130,16 +130,14 @@ extension Coordination {
   }
 
   private mutating func takeGrant(by name: UInt64, sequence: UInt32, in context: inout EngineContext) {
-    guard
-      self.lease?.granted(by: name, sequence: sequence, now: context.now)
-        == true, let lease = self.lease
-    else { return }
+    let isCounted = role.updateLease { [now = context.now] in $0.granted(by: name, sequence: sequence, now: now) }
+    guard isCounted == true, let lease = self.lease else { return }
     guard !lease.isHeld else {
       if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
         publishTerm(self.claim(of: lease), in: &context)
       }
       changeVotersIfNeeded(in: &context)
-      if case .candidate = role { beginTermIfSettled(in: &context) }
+      if role.state == .candidate { beginTermIfSettled(in: &context) }
       return
     }
     guard context.now < lease.end else { return }
@@ -147,11 +145,14 @@ extension Coordination {
       releaseLease(in: &context)
       return
     }
-    self.lease?.isHeld = true
-    self.lease?.nextRound = context.now + CoordinatorLease.renewal(context.settings.leaseTime)
-    armCoordination(at: context.now + CoordinatorLease.renewal(context.settings.leaseTime), for: .lease, in: &context)
+    let renewal = context.now + CoordinatorLease.renewal(context.settings.leaseTime)
+    role.updateLease { lease in
+      lease.isHeld = true
+      lease.nextRound = renewal
+    }
+    armCoordination(at: renewal, for: .lease, in: &context)
     // A new cluster gets its UID before any member coordinates.
-    if !knowsTerms, missingUID(under: lease, in: context) != nil {
+    if !votes.knowsTerms, missingUID(under: lease, in: context) != nil {
       voterPlan.lookAgain()
       changeVotersIfNeeded(in: &context)
     } else {
@@ -198,7 +199,7 @@ extension Coordination {
     context.counters.reignsEnded += 1
     releaseLease(in: &context)
     guard !context.isIsolated, !context.isProvingLinks else {
-      role = .suspended(nil)
+      role.suspend()
       return
     }
     publishTerm(nil, in: &context)
@@ -207,9 +208,9 @@ extension Coordination {
   /// Gives up this member's lease as coordinator, and tells the voters that they may vote for another member.
   mutating func releaseLease(in context: inout EngineContext) {
     guard let lease = self.lease else { return }
-    self.lease = nil
+    role.endCampaign()
     writes.takeLease()
-    vote.release(lease.epoch, by: context.members.me.id)
+    votes.release(lease.epoch, by: context.members.me.id)
     for name in lease.seats.names where name != context.members.me.nameHash {
       guard let index = context.members.table.livingHolder(ofName: name) else { continue }
       sendLease(.leaseRelease, sequence: 0, to: index, in: &context) { $0.write(lease.epoch) }

@@ -55,14 +55,17 @@ extension Coordination {
     let published = context.members.me.reign?.epoch
     let epoch = mayCoordinate(in: context) ? usableEpoch(in: &context) : nil
     if role.isCoordinator, epoch != published { context.counters.reignsEnded += 1 }
-    guard mayCoordinate(in: context) else { return role = published == nil ? .follower : .suspended(nil) }
+    guard mayCoordinate(in: context) else {
+      if published == nil { role.stepDown() } else { role.suspend() }
+      return
+    }
     if let epoch, epoch != published {
       elected.claimed = epoch
       beginCoordinating(TermClaim(epoch: epoch, reason: reasonToClaim(in: context)), in: &context)
     } else if epoch != published {
       publishTerm(nil, in: &context)
     }
-    role = epoch == nil ? .follower : .coordinator(nil)
+    if epoch == nil { role.stepDown() } else { role.becomeCoordinator() }
     // The strategy may be unable to elect any other member, so an abdication also ends after a vacancy.
     let flags = context.members.me.flags
     if flags.contains(.abdicated),

@@ -10,7 +10,7 @@ extension Coordination {
   var passesOverAny: Bool { !passedOver.isEmpty }
 
   /// Whether this member's vote is still bound to a member.
-  private func isBound(to id: NodeID, at now: Instant) -> Bool { vote.claimant == id && now < vote.until }
+  private func isBound(to id: NodeID, at now: Instant) -> Bool { votes.own.claimant == id && now < votes.own.until }
 
   /// Updates the candidates that this member passes over, and chooses again if they have changed.
   mutating func passOver(in context: borrowing EngineContext, isPaused: (NodeID) -> Bool) {
@@ -27,7 +27,7 @@ extension Coordination {
   /// The member for which the election waits: the named candidate, or the previous coordinator if this member is named.
   /// Nil while that member has this member's vote.
   func awaitedMember(in context: borrowing EngineContext) -> SlotIndex? {
-    guard context.hasQuorum, context.phase == .admitted, context.settings.election == nil, knowsTerms, let named,
+    guard context.hasQuorum, context.phase == .admitted, context.settings.election == nil, votes.knowsTerms, let named,
       let index = named.id == context.members.me.id ? rival(in: context) : named.index,
       !isBound(to: context.members.id(index), at: context.now)
     else { return nil }
@@ -36,10 +36,9 @@ extension Coordination {
 
   /// Whether this member's grant has run out since the last call. Until then, sets the timer for that moment.
   mutating func hasGrantJustExpired(in context: inout EngineContext) -> Bool {
-    guard isGrantWatched else { return false }
-    isGrantWatched = context.now < vote.until
-    if isGrantWatched { armCoordination(at: vote.until, for: .lease, in: &context) }
-    return !isGrantWatched
+    if votes.noticeExpiry(at: context.now) { return true }
+    if let expiry = votes.watchedExpiry { armCoordination(at: expiry, for: .lease, in: &context) }
+    return false
   }
 
   /// Another member that claims to coordinate, and is not passed over.

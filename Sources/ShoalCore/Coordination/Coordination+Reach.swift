@@ -16,7 +16,7 @@ extension Coordination {
   /// Pings the dead voters while the living ones are no majority, and asks them for the list of voters. The question
   /// tells a voter that holds itself back after a bad connection that its vote is needed. Called once a probe period.
   mutating func callAbsentVoters(in context: inout EngineContext) {
-    guard let seats = vote.seats, hasVote(in: context), !hasLivingMajority(in: context) else { return }
+    guard let seats = votes.list, hasVote(in: context), !hasLivingMajority(in: context) else { return }
     let question = votersQuestion(in: context)
     for name in seats.names where context.members.table.livingHolder(ofName: name) == nil {
       guard let index = context.members.table.deadHolder(ofName: name) else { continue }

@@ -11,7 +11,7 @@
 extension Coordination {
   /// Whether the cluster has had a coordinator under its quorum. From then on, only its voters can remove the quorum.
   private func isEstablished(in context: borrowing EngineContext) -> Bool {
-    knowsTerms && (vote.seats != nil || context.cluster.uid != nil)
+    votes.knowsTerms && (votes.list != nil || context.cluster.uid != nil)
   }
 
   /// Whether this member may publish a new record by itself. That would also refute its death, which must wait until
@@ -22,13 +22,13 @@ extension Coordination {
 
   /// The voters that a joiner is told: none without a quorum, and an empty list before the first ones are chosen.
   func votersForJoiner(in context: borrowing EngineContext) -> VoterSet? {
-    context.hasQuorum && context.settings.isCoordinating ? vote.seats ?? VoterSet(names: []) : nil
+    context.hasQuorum && context.settings.isCoordinating ? votes.list ?? VoterSet(names: []) : nil
   }
 
   /// Returns a joiner's record with the flag and the UID that the joiner would otherwise announce a moment later.
   func completed(_ wanted: MemberRecord, in context: borrowing EngineContext) -> MemberRecord {
     guard context.hasQuorum, context.settings.isCoordinating else { return wanted }
-    let uid = vote.seats != nil && wanted.cluster == nil ? context.cluster.uid : nil
+    let uid = votes.list != nil && wanted.cluster == nil ? context.cluster.uid : nil
     guard !wanted.predatesRoles else {
       // Earlier releases remove what they would not publish themselves.
       let keepsUID = context.settings.keepsClusterUID && wanted.rules == context.members.me.rules
@@ -48,7 +48,7 @@ extension Coordination {
     guard context.hasQuorum else { return }
     if context.cluster.uid == nil, let uid = context.members.me.cluster { adopt(uid, in: &context) }
     // A cluster that this process has not found yet needs time to find it, before a first election.
-    if !knowsTerms { vote.abstain(until: context.now + CoordinatorLease.promise(context.settings.leaseTime)) }
+    if !votes.knowsTerms { votes.abstain(until: context.now + CoordinatorLease.promise(context.settings.leaseTime)) }
     if let voters { learn(voters, from: .member, names: absentNames, in: &context) }
   }
 
@@ -90,8 +90,8 @@ extension Coordination {
     else { return }
     context.rules = ElectionRules(of: context.members.record(index), else: context.settings.ranking)
     // A former process of this name may have granted the longer lease of these rules.
-    if let lease = context.rules.profile?.leaseTime, lease > context.settings.leaseTime, vote.epoch == 0 {
-      vote.abstain(until: context.now + CoordinatorLease.promise(lease))
+    if let lease = context.rules.profile?.leaseTime, lease > context.settings.leaseTime, votes.own.epoch == 0 {
+      votes.abstain(until: context.now + CoordinatorLease.promise(lease))
     }
   }
 
@@ -133,7 +133,7 @@ extension Coordination {
   }
 
   private func haveVotersRemovedQuorum(in context: borrowing EngineContext) -> Bool {
-    guard let list = vote.seats,
+    guard let list = votes.list,
       list.livingRecords(in: context).count(where: { $0.hasQuorumSetting == false }) >= list.majority
     else { return false }
     // Members with the setting stop standing back afterwards. If they were most candidates, they would form a quorum.
@@ -144,21 +144,21 @@ extension Coordination {
 
   private mutating func forgetQuorum(in context: inout EngineContext) {
     releaseLease(in: &context)
-    if role.isCoordinator { role = .suspended(nil) }
+    if role.isCoordinator { role.suspend() }
     if context.members.me.reign != nil, mayCoordinate(in: context) { publishTerm(nil, in: &context) }
-    removedQuorum = (context.cluster.uid, context.members.highestEpoch)
-    vote.forgetVoters()
-    (context.cluster.uid, context.hasQuorum, knowsTerms) = (nil, false, false)
+    votes.forgetQuorum(of: context.cluster.uid, highestEpoch: context.members.highestEpoch)
+    context.cluster.uid = nil
+    context.hasQuorum = false
     remember(in: &context)
   }
 
   /// Takes the voters and the UID from the coordinator that this member follows.
   mutating func learnQuorum(from coordinator: MemberRecord, claim: TermClaim, in context: inout EngineContext) {
-    guard let seats = claim.seats, claim.epoch > removedQuorum?.epoch ?? 0 else { return }
+    guard let seats = claim.seats, claim.epoch > votes.removedQuorum?.epoch ?? 0 else { return }
     context.hasQuorum = true
     learn(seats, from: .majority, in: &context)
     learnUID(from: coordinator, in: &context)
-    knowsTerms = true
+    votes.noteElection()
   }
 
   // MARK: Reports
@@ -178,8 +178,8 @@ extension Coordination {
   func quorum(in context: borrowing EngineContext) -> Quorum {
     let isOwn = context.settings.quorum != .none && context.rules.hash == context.settings.coordinationRules
     guard context.hasQuorum, !isOwn else { return context.settings.quorum }
-    if context.rules.profile?.namesVoters == true, !voterNames.all.isEmpty { return .voters(Set(voterNames.all)) }
-    let sizes = [context.rules.profile?.quorumSize, vote.seats?.size].compactMap(\.self)
+    if context.rules.profile?.namesVoters == true, !votes.names.all.isEmpty { return .voters(Set(votes.names.all)) }
+    let sizes = [context.rules.profile?.quorumSize, votes.list?.size].compactMap(\.self)
     return sizes.first { $0 > 0 }.map(Quorum.expectedSize) ?? context.settings.quorum
   }
 }

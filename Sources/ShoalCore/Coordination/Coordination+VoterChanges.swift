@@ -14,9 +14,14 @@ extension Coordination {
     // coordinator has begun could still succeed, and there would be two lists of voters.
     let isOurs = lease.seats.epoch == lease.epoch
     context.counters.seatsChanged += 1
-    self.lease?.changeVoters(
-      isOurs ? names : lease.seats.names, size: isOurs ? size : lease.seats.size, adding: isOurs ? uid : nil)
-    self.lease?.nextRound = context.now
+    role.updateLease { [now = context.now] lease in
+      if isOurs {
+        lease.changeVoters(names, size: size, adding: uid)
+      } else {
+        lease.changeVoters(lease.seats.names, size: lease.seats.size)
+      }
+      lease.nextRound = now
+    }
     armCoordination(at: context.now, in: &context)
   }
 

@@ -2,7 +2,7 @@ extension Coordination {
   /// Whether the member with this hash of its name has a vote that a server which stays can take over, or that
   /// is on its way there. O(members).
   func hasVoteToHandOver(_ name: UInt64, in context: borrowing EngineContext) -> Bool {
-    guard case .expectedSize(let size) = quorum(in: context), let seats = vote.seats, hasLivingMajority(in: context)
+    guard case .expectedSize(let size) = quorum(in: context), let seats = votes.list, hasLivingMajority(in: context)
     else { return false }
     let coordinator = reign.flatMap { context.members.find($0.coordinator) }.map { context.members.record($0) }
     // Coordinators of earlier releases move a vote only after its member has left.
@@ -26,7 +26,7 @@ extension Coordination {
     if case .voters(let names) = context.settings.quorum {
       for name in names { known[StableHash.hash(of: name)] = name }
     }
-    for name in voterNames.all { known[StableHash.hash(of: name)] = name }
+    for name in votes.names.all { known[StableHash.hash(of: name)] = name }
     for past in terms.history.reigns { known[StableHash.hash(of: past.reign.name)] = past.reign.name }
     for position in 0..<context.members.table.slotCount where context.members.isOccupied(SlotIndex(position)) {
       let record = context.members.record(SlotIndex(position))

@@ -16,7 +16,7 @@ extension Coordination {
       let answer = try LeaseAnswer(from: &reader)
       takeLeaseAnswer(answer, sequence: header.sequence, from: index, in: &context)
     case .leaseRelease:
-      vote.release(try reader.readUInt64(), by: context.members.id(index))
+      votes.release(try reader.readUInt64(), by: context.members.id(index))
     default: break
     }
     return false
@@ -39,7 +39,7 @@ extension Coordination {
     guard !request.seats.names.isEmpty else {
       // A request with an empty list is no request for a vote. It only asks which voters there are.
       // With `isHeld`, it asks only for a list that a coordinator has had.
-      if vote.seats != nil, knowsTerms || !request.isHeld {
+      if votes.list != nil, votes.knowsTerms || !request.isHeld {
         answerLease(.otherSeats, sequence: sequence, to: index, in: &context)
       }
       return
@@ -52,10 +52,10 @@ extension Coordination {
       return
     }
     defer {
-      isGrantWatched = true
-      armCoordination(at: vote.until, for: .lease, in: &context)
+      votes.watchGrant()
+      armCoordination(at: votes.own.until, for: .lease, in: &context)
     }
-    if grant(request, to: claimant, in: context) {
+    if votes.grant(request, to: claimant, now: context.now) {
       writes.hold(grantTo: claimant, sequence: sequence)
       remember(in: &context)
     } else if writes.holdsGrant(to: claimant) {
@@ -71,15 +71,10 @@ extension Coordination {
   {
     guard !context.isIsolated, !context.isProvingLinks, !context.cluster.isOutnumbered else { return .abstains }
     guard !request.seats.names.isEmpty, !context.cluster.isForeign(request.seats.cluster) else { return .notSeated }
-    return vote.verdict(
+    return votes.own.verdict(
       on: request, by: claimant, seat: context.members.me.nameHash, rule: listRule(in: context),
       listsAreDrawn: context.settings.voters == nil,
       followed: (terms.highestEpoch, reign?.coordinator), now: context.now)
-  }
-
-  /// Votes for a member that wants to coordinate. Returns whether the vote must be saved to disk before it is sent.
-  mutating func grant(_ request: LeaseRequest, to claimant: NodeID, in context: borrowing EngineContext) -> Bool {
-    vote.grant(request, to: claimant, now: context.now)
   }
 
   /// Sends this member's vote to the candidate, now that the vote is saved to disk.
@@ -95,8 +90,8 @@ extension Coordination {
   ) {
     if verdict == .granted { context.counters.leasesGranted += 1 }
     let answer = LeaseAnswer(
-      verdict, epoch: context.members.highestEpoch, seats: vote.seats,
-      absentNames: verdict == .otherSeats ? voterNames.absent(in: context) : [])
+      verdict, epoch: context.members.highestEpoch, seats: votes.list,
+      absentNames: verdict == .otherSeats ? votes.names.absent(in: context) : [])
     sendLease(.leaseAnswer, sequence: sequence, to: index, in: &context) { answer.write(to: &$0) }
   }
 
@@ -116,26 +111,26 @@ extension Coordination {
   /// Asks the driver to save the coordination state, which a restart must not lose. `memoryKept` is called once it is
   /// on disk, or at once if this member has no state file.
   mutating func remember(in context: inout EngineContext) {
-    voterNames.update(for: vote.seats, in: context)
+    votes.updateNames(in: context)
     guard context.settings.remembers else {
       memoryKept(writes.version, in: &context)
       return
     }
     var memory = DurableVoteState()
     memory.highestEpoch = context.members.highestEpoch
-    memory.grantedEpoch = vote.epoch
-    memory.grantedTo = vote.claimant
+    memory.grantedEpoch = votes.own.epoch
+    memory.grantedTo = votes.own.claimant
     memory.followedEpoch = terms.highestEpoch
-    (memory.seats, memory.voterNames) = (vote.seats, voterNames.all)
+    (memory.seats, memory.voterNames) = (votes.list, votes.names.all)
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
-    if context.settings.keepsClusterUID, vote.seats != nil { memory.cluster = context.cluster.uid }
+    if context.settings.keepsClusterUID, votes.list != nil { memory.cluster = context.cluster.uid }
     // Without a UID, the next process may join another cluster, whose stores have lost nothing.
     if memory.cluster != nil { memory.storesEpoch = partitions.storesEpoch }
     memory.origin = context.members.me.origin
     memory.history = terms.history.reigns
     // Terms that this member has followed without a quorum must not count as terms of its quorum after a restart.
-    memory.hasQuorum = context.settings.quorum != .none && (knowsTerms || terms.highestEpoch == 0)
-    memory.leaseTime = vote.leaseTime
+    memory.hasQuorum = context.settings.quorum != .none && (votes.knowsTerms || terms.highestEpoch == 0)
+    memory.leaseTime = votes.own.leaseTime
     context.outbox.memory = (writes.nextVersion(), memory)
   }
 
@@ -147,7 +142,7 @@ extension Coordination {
     beginRememberedLease(in: &context)
     // This member's own vote for a changed list of voters counts from the next round on.
     if context.settings.remembers, lease?.before != nil {
-      lease?.nextRound = context.now
+      role.updateLease { [now = context.now] in $0.nextRound = now }
       armCoordination(at: context.now, in: &context)
     }
   }

@@ -7,21 +7,11 @@ struct Coordination {
   var named: Named?
   /// The candidates that this member has found paused, while they did not have its vote.
   var passedOver: [NodeID] = []
-  /// Whether the timer waits for the end of this member's grant to another member.
-  var isGrantWatched = false
   var terms: TermHistory
-  /// With a quorum: whether this member has ever followed a coordinator that the quorum elected. If so, a list of
-  /// voters exists already, and a claim with a new first list is refused.
-  var knowsTerms: Bool
-
   var partitions: PartitionSummaryPublisher
 
-  /// This member's vote for a coordinator.
-  var vote: VoteState
-  var voterNames: VoterNames
-  var role = ElectionRole.follower
-  /// The quorum that this member has seen removed: its UID, and its highest epoch. Records may name it for a while.
-  var removedQuorum: (cluster: ClusterUID?, epoch: UInt64)?
+  var votes: Votes
+  var role = ElectionRole()
   /// Whether this process has yet to follow a coordinator of its cluster. It may come from one with higher epochs.
   var isNewcomer = true
   var voterPlan = VoterPlanner()
@@ -47,10 +37,8 @@ struct Coordination {
   ///   - memory: the coordination state from before a restart; nil when there is none.
   ///   - hasQuorum: whether a quorum is configured now.
   init(memory: DurableVoteState?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
-    vote = VoteState(memory: memory, hasQuorum: hasQuorum, abstainsUntil: abstainsUntil)
-    voterNames = VoterNames(all: memory?.voterNames ?? [])
+    votes = Votes(memory: memory, hasQuorum: hasQuorum, abstainsUntil: abstainsUntil)
     partitions = PartitionSummaryPublisher(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
-    knowsTerms = memory.map { $0.hasQuorum && hasQuorum && ($0.followedEpoch > 0 || $0.cluster != nil) } ?? false
     terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
   }
 
@@ -83,10 +71,7 @@ struct Coordination {
   /// The coordinator that this member follows, with its epoch.
   var reign: Reign? { terms.current }
 
-  var lease: CoordinatorLease? {
-    get { role.lease }
-    set { role.lease = newValue }
-  }
+  var lease: CoordinatorLease? { role.lease }
 
   /// Members tell a coordinator that its epoch is outdated at random moments, so that only a few do so at once. The
   /// span of these moments grows by this time with each member of the cluster.

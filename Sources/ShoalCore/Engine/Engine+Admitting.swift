@@ -78,7 +78,7 @@ extension Engine {
     coordination.chooseFirstVotersAsFounder(in: &context)
     acceptor.tell(
       grant.candidate, granted: granted, voters: coordination.votersForJoiner(in: context),
-      absentNames: coordination.voterNames.absent(in: context),
+      absentNames: coordination.votes.names.absent(in: context),
       feed: isFed ? dissemination.feed.startedAt : nil, in: &context)
   }
 

@@ -14,7 +14,7 @@ extension Engine {
       return
     }
     // Before its first election, this member cannot tell whether it belongs to the client's cluster.
-    let isUndecided = cluster != nil && context.settings.keepsClusterUID && !coordination.knowsTerms
+    let isUndecided = cluster != nil && context.settings.keepsClusterUID && !coordination.votes.knowsTerms
     if let refusal = isUndecided ? .notAdmitted : refusal(ofClient: peer, versions: versions) {
       context.counters.clientsRefused += 1
       context.write(.refused(refusal), on: id)

@@ -275,7 +275,7 @@ extension Engine {
 
   /// The invariant of `ElectionRole` or `VoterListRule` that this member breaks; nil if all hold.
   package var brokenElectionInvariant: String? {
-    if let seats = coordination.vote.seats, !coordination.listRule(in: context).fitsCluster(seats) {
+    if let seats = coordination.votes.list, !coordination.listRule(in: context).fitsCluster(seats) {
       return "its voters are not those of its cluster"
     }
     return coordination.role.brokenInvariant(claim: context.members.me.reign, hasQuorum: context.hasQuorum)

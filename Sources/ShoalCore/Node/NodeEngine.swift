@@ -53,7 +53,7 @@ extension Engine: NodeEngine {
 
   package func isOtherLiving(_ id: NodeID) -> Bool { id != context.members.me.id && context.members.isLiving(id) }
 
-  package var voterChanges: UInt32 { coordination.vote.seats?.change ?? 0 }
+  package var voterChanges: UInt32 { coordination.votes.list?.change ?? 0 }
 
   package var seatHolders: SeatHolders? {
     guard let seats = coordination.seats(in: context) else { return nil }
