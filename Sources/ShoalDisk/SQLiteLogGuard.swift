@@ -12,8 +12,10 @@ struct SQLiteLogGuard {
   struct Found {
     var stamp = SQLiteStamp()
     var hasLog = false
+    /// The new path of a log that does not belong to the file.
+    var staleLog: String?
 
-    /// Renames a log from another time to `…-wal.stale`, because SQLite would undo later writes with it.
+    /// Renames a log from another time or copy to `…-wal.stale`, because SQLite would undo later writes with it.
     init(at path: String) throws {
       guard let file = FileHandle(forUpdatingAtPath: path) else { return }
       stamp = try SQLiteStamp(ofDatabase: file)
@@ -21,8 +23,10 @@ struct SQLiteLogGuard {
       // The files of a process that still runs must stay. Opening the database then fails.
       hasLog = try lockf(file.fileDescriptor, F_TEST, 0) != 0 || stamp.isContinued(by: SQLiteStamp.all(inLog: log))
       guard !hasLog else { return }
-      try? FileManager.default.removeItem(atPath: path + "-wal.stale")
-      try FileManager.default.moveItem(atPath: path + "-wal", toPath: path + "-wal.stale")
+      // An earlier stale log may be the only one with some writes, so it stays.
+      let paths = (1...).lazy.map { path + "-wal.stale" + ($0 == 1 ? "" : ".\($0)") }
+      staleLog = paths.first { !FileManager.default.fileExists(atPath: $0) }
+      if let staleLog { try FileManager.default.moveItem(atPath: path + "-wal", toPath: staleLog) }
     }
   }
 
@@ -68,17 +72,27 @@ struct SQLiteLogGuard {
 
   /// Stamps the file as whole, and as later than any copy of its log. If that fails, the log stays.
   func prepareToClose() {
-    if hasLog, (try? write(fileStamp.next(needsLog: false))) == nil { database.keepLogAtClose() }
+    if hasLog, (try? beginGeneration(needsLog: false)) == nil { database.keepLogAtClose() }
   }
 
   private mutating func checkpoint() throws(SQLiteConnection.Failure) {
-    let next = fileStamp.next(needsLog: true)
-    try write(next)
+    let next = try beginGeneration(needsLog: true)
     (stamp, hasLog) = (next, true)
     // On a full disk the log may still have room, and the next write tries again.
     guard (try? database.run("PRAGMA wal_checkpoint")) != nil else { return }
     (fileStamp, isCheckpointDue) = (next, false)
     database.resetWrittenPages()
+  }
+
+  /// Stamps the log with a new generation. The file's own comes first, because only that ties the log to the file until
+  /// the log has been moved.
+  private func beginGeneration(needsLog: Bool) throws(SQLiteConnection.Failure) -> SQLiteStamp {
+    var own = fileStamp
+    own.needsLog = false
+    try write(own)
+    let next = fileStamp.next(needsLog: needsLog)
+    try write(next)
+    return next
   }
 
   private func write(_ stamp: SQLiteStamp) throws(SQLiteConnection.Failure) {

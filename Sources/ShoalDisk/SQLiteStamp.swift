@@ -9,22 +9,29 @@ struct SQLiteStamp {
   /// The place of `application_id` in the first page.
   private static let offset: UInt64 = 68
 
-  /// Rises each time that the log is moved into the file. 0 in a file that has no stamp.
+  /// Names the file's content. It is drawn at random each time that the log is moved into the file, so copies that
+  /// diverge get different ones. Release 0.6 counted up instead. 0 in a file that has no stamp.
   private(set) var generation: UInt32 = 0
   /// Whether the log has writes that the file lacks.
   var needsLog = false
 
   var number: UInt32 { Self.tag << 24 | generation << 1 | (needsLog ? 1 : 0) }
 
+  /// The generation that release 0.6 would give the file next.
+  private var countedUp: UInt32 { (generation + 1) & Self.generationMask }
+
+  /// Returns a stamp of a new generation, which no log of the present one can be taken for.
   func next(needsLog: Bool) -> SQLiteStamp {
-    SQLiteStamp(generation: (generation + 1) & Self.generationMask, needsLog: needsLog)
+    let step = UInt32.random(in: 2..<Self.generationMask)
+    return SQLiteStamp(generation: (generation + step) & Self.generationMask, needsLog: needsLog)
   }
 
-  /// Whether a log with these stamps continues the file that has this one. Releases before 0.6 write none of their own.
+  /// Whether a log with these stamps continues the file that has this one. Releases before 0.6 write none of their own,
+  /// and 0.6 begins the log of a whole file with the next generation.
   func isContinued(by stamps: [SQLiteStamp]) -> Bool {
     stamps.isEmpty
       || stamps.contains {
-        $0.generation == generation || !needsLog && $0.generation == next(needsLog: true).generation
+        $0.generation == generation || !needsLog && $0.generation == countedUp
       }
   }
 }

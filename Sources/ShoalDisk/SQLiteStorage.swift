@@ -18,6 +18,7 @@ public final class SQLiteStorage: EntryStorage {
   private struct OpenFile {
     let database: SQLiteConnection
     var log: SQLiteLogGuard
+    let staleLog: String?
   }
 
   /// The format that this version writes. Files of a later format are refused.
@@ -115,7 +116,7 @@ public final class SQLiteStorage: EntryStorage {
     guard format == Self.format else { throw failure("a later version of Shoal has written it") }
     // Both layouts work, so a file that cannot be converted now is used as it is.
     try? Self.convert(database, at: path)
-    return OpenFile(database: database, log: log)
+    return OpenFile(database: database, log: log, staleLog: found.staleLog)
   }
 
   /// Locks the file, and makes the table in a new one. Returns the file's format.
@@ -168,6 +169,7 @@ public final class SQLiteStorage: EntryStorage {
 
 extension SQLiteStorage: ClosableEntryStorage {
   package var isIncomplete: Bool { file.withLock { $0?.log.isLogLost ?? false } }
+  package var staleLog: String? { file.withLock { $0?.staleLog } }
 
   /// Closes the database, which moves the write-ahead log into the file.
   package func close() { file.withLock { $0.take()?.log.prepareToClose() } }

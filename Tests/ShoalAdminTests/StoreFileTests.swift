@@ -51,6 +51,43 @@ import Testing
     #expect(try SQLiteStorage(path: folder + "/moved").load()[[0]] == value)
   }
 
+  @Test("the log of a copy that was tried and killed is not applied to a later copy", arguments: [true, false])
+  func divergedCopy(isCopiedRunning: Bool) throws {
+    let original = SQLiteStorage(path: folder + "/entries")
+    try original.write([([0], [1])])
+    if !isCopiedRunning { original.close() }
+    try copy("entries", to: "trial", endings: isCopiedRunning ? ["", "-wal"] : [""])
+    let trial = SQLiteStorage(path: folder + "/trial")
+    try trial.write([([0], [9])])
+    try original.write([([0], [2]), ([1], [2])])
+    original.close()
+    for ending in ["", ".2"] {
+      try? FileManager.default.removeItem(atPath: folder + "/moved")
+      try copy("trial", to: "moved", endings: ["-wal"])
+      try copy("entries", to: "moved", endings: [""])
+      let moved = SQLiteStorage(path: folder + "/moved")
+      #expect(try moved.load() == [[0]: [2], [1]: [2]])
+      #expect(moved.staleLog?.hasSuffix("/moved-wal.stale" + ending) == true)
+      moved.close()
+    }
+    trial.close()
+  }
+
+  @Test(
+    "a file is not continued by its own later log, nor by the log of another file", arguments: ["entries", "other"])
+  func archive(logOf name: String) throws {
+    let storages = ["entries", "other"].map { SQLiteStorage(path: "\(folder)/\($0)") }
+    for storage in storages {
+      try storage.write([([0], [1])])
+      storage.close()
+    }
+    try copy("entries", to: "archive", endings: [""])
+    for storage in storages { try storage.write([([0], [2])]) }
+    try copy(name, to: "archive", endings: ["-wal"])
+    #expect(try SQLiteStorage(path: folder + "/archive").load() == [[0]: [1]])
+    for storage in storages { storage.close() }
+  }
+
   @Test("a log that another program has continued is applied")
   func foreignLog() async throws {
     try SQLiteStorage(path: folder + "/entries").write([([1], [2])])

@@ -46,6 +46,8 @@ package protocol ClosableEntryStorage: EntryStorage {
   /// Whether the records that were read may lack acknowledged writes, because a file is missing. The next write ends
   /// that.
   var isIncomplete: Bool { get }
+  /// The path to which a log of another file was renamed when this file was opened; nil if there was none.
+  var staleLog: String? { get }
 
   /// Called off the event loop after the member's last write. A later call opens the files again.
   func close()

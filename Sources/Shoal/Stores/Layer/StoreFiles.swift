@@ -1,3 +1,4 @@
+import Logging
 import ShoalCore
 import ShoalStore
 
@@ -6,6 +7,7 @@ struct StoreFiles: ComponentRecordStorage {
   let storage: (any EntryStorage)?
   /// Nil without stores.
   let setAside: QuarantinedEntryFiles?
+  let logger: Logger
 
   var component: String { PlacementComponent.name }
   var close: (@Sendable () -> Void)? {
@@ -19,6 +21,11 @@ struct StoreFiles: ComponentRecordStorage {
     var records = PackedRecords()
     do { try storage?.forEachRecord { records.append($1, under: $0) } } catch {
       throw MeshError(.diskFailed, "cannot read the store file: \(error)")
+    }
+    if let log = (storage as? any ClosableEntryStorage)?.staleLog {
+      logger.warning(
+        "the -wal file belongs to another copy of the store file, and was renamed instead of applied; if entries are missing, stop this member, and copy both files again",
+        metadata: ["file": "\(log)"])
     }
     guard !records.hasUnknownKind else {
       throw MeshError(

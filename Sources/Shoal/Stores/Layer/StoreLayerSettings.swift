@@ -65,7 +65,7 @@ struct StoreLayerSettings: FeatureLayerFactory {
     let setAside = stateFile.map { QuarantinedEntryFiles(beside: $0, on: runtime.disk) }
     return PreparedFeatureLayer(
       components: [PlacementComponent(settings, observer: view)],
-      records: StoreFiles(storage: entryStorage, setAside: setAside)
+      records: StoreFiles(storage: entryStorage, setAside: setAside, logger: configuration.logger)
     ) { StoreDriver(settings, placements: view, setAsideFiles: setAside, on: $0) }
   }
 }
