@@ -95,8 +95,11 @@ enum AdminRoutes {
   /// Reads the key at the end of a path.
   static func key(of request: Request, in context: BasicRequestContext) throws -> String {
     let parts = context.parameters.getCatchAll()
-    // The router skips empty parts, which would make different keys equal.
-    guard parts.count == 1 || !request.uri.path.contains("//") && !request.uri.path.hasSuffix("/") else {
+    let path = request.uri.path
+    // The router skips empty parts, which would make different keys equal. A key of one part may end with one slash.
+    let endings = parts.count == 1 ? ["//", "//\(parts[0])", "//\(parts[0])/"] : ["/"]
+    let hasEmptyPart = endings.contains(where: path.hasSuffix) || parts.count != 1 && path.contains("//")
+    guard !hasEmptyPart else {
       throw AdminFailure(.invalid, "The path has an empty part; write a key's first, last or doubled slash as %2F.")
     }
     return try decoded(parts.count == 1 ? String(parts[0]) : parts.joined(separator: "/"))

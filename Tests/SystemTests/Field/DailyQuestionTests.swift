@@ -50,7 +50,9 @@ extension FieldTests {
         [ "$(shoal get settings app/db/host)" = db-1 ]
         [ "$(ask stores/settings/entries/app%2Fdb/host)" = db-1 ]
         [ "$(ask placement/app/db/host | jq -r .key)" = app/db/host ]
-        for key in app/db/ app//db /app/db; do [ "$(status stores/settings/entries/$key -X PUT -d 1)" = 400 ]; done
+        [ "$(ask stores/settings/entries/other/)" = 1 ]
+        [ "$(status stores//settings/entries/settings)" = 404 ]
+        for key in app/db/ app//db /app/db /app app//; do [ "$(status stores/settings/entries/$key -X PUT -d 1)" = 400 ]; done
         [ "$(curl -s -o /dev/null -w '%{http_code}' http://127.0.0.1:7947/v1/stores/settings/entries/app/db/host)" = 401 ]
         [ "$(ask 'stores/settings/entries?under=app/&values=true' | jq -c '[.entries[] | .text // .base64]')" = '["db-1","/xs="]' ]
         [ "$(ask stores/settings/entries | jq '[.entries[].text] | any')" = false ]
