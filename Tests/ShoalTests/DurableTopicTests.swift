@@ -397,6 +397,20 @@ import Testing
     }
   }
 
+  @Test("a handler that works long on purpose leaves health alone")
+  func longBatch() async throws {
+    try await withTopic { cluster, topic in
+      try await topic.publish([1])
+      cluster.task(on: 1) { mesh in
+        var consumer = DurableTopic("log", on: mesh, of: [UInt8].self).consumer("a")
+        (consumer.lease, consumer.reportsLongBatches) = (.seconds(3), false)
+        try await consumer.run { _ in try await mesh.clock.sleep(for: .seconds(500)) }
+      }
+      try await cluster.run(for: .seconds(60))
+      #expect(try await topic.consumer("a").fetch() == nil && cluster[1].health.level == .well)
+    }
+  }
+
   @Test("long publications wait for their turn, also beyond the timeout of stores")
   func queue() async throws {
     try await withTopic { cluster, topic in

@@ -80,7 +80,9 @@ final class TopicActivity: MeshPlugin {
         .init(
           level: .degraded, cause: "A worker of the durable topic \($0) has had its batch for over ten leases.",
           effect: "If it hangs, later publications may wait for ever.",
-          remedy: "Set the consumer's renewalLimit. If the work is just long, raise its lease.")
+          remedy:
+            "Set the consumer's renewalLimit. If the work is just long, raise its lease, or set reportsLongBatches to false."
+        )
       },
       recent[.missed].map {
         .init(

@@ -37,6 +37,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
   /// How long `run` renews the lease of one batch. A handler that takes longer loses its batch to another worker when
   /// the last lease ends. Default nil: no limit.
   public var renewalLimit: Duration?
+  /// Whether the member's health is degraded while a handler of `run` has had its batch for over ten leases. Default
+  /// true. Set it to false if handlers work that long on purpose.
+  public var reportsLongBatches: Bool = true
   /// The durable topic to which a publication moves after `maxAttempts`. Default nil: a batch returns for ever.
   ///
   /// With it, the publications of a failed batch return one by one, so that only those move that fail by themselves.
@@ -74,7 +77,9 @@ public struct TopicConsumer<Value: Codable & Sendable>: Sendable {
       do {
         try await withThrowingTaskGroup(of: Void.self) { group in
           if renewsLease { group.addTask { await keepLease(of: batch) } }
-          if let activity { group.addTask { await activity.watchHandler(in: log.name, patience: lease * 10) } }
+          if let activity, reportsLongBatches {
+            group.addTask { await activity.watchHandler(in: log.name, patience: lease * 10) }
+          }
           defer { group.cancelAll() }
           try await handler(batch)
         }
