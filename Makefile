@@ -35,7 +35,7 @@ export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
 # The folder with published test vectors and the files of earlier releases. Without it, their tests are skipped.
 export SHOAL_SAMPLES ?= $(if $(wildcard ../shared/vectors),$(realpath ../shared))
 # The release whose members may be in one cluster with this one's. Its tests need Linux.
-LAST_RELEASE := e31c1dc5
+LAST_RELEASE := 1ee590fa
 HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
@@ -46,6 +46,8 @@ SEED ?= 7
 SEEDS ?= 100
 # STORIES is the former name of this variable.
 LONG_SEEDS ?= $(or $(STORIES),300)
+# The number of random histories of four to eight steps.
+HISTORIES ?= 5000
 # The first seed of a campaign: another one each time, unless it is given.
 ifeq ($(FIRST),)
 override FIRST := $(shell date +%s)000
@@ -57,7 +59,7 @@ ONLY ?=
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-scenarios check-demo-build nightly package docs clean
 
 help: ## List the targets.
@@ -200,6 +202,17 @@ scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
+histories: ## Play all histories of three steps and random longer ones; takes hours, and resumes. Or one: make histories ARGS=three/hasty/kill-a,wipe-b
+	@scripts/install
+	$(BUILD) --product HistorySearch
+ifneq ($(ARGS),)
+	.build/release/HistorySearch $(ARGS)
+else
+	journal=.build/histories-$$(cksum <.build/release/HistorySearch | cut -d' ' -f1); \
+	.build/release/HistorySearch all 3 $$journal; status=$$?; \
+	.build/release/HistorySearch random $(FIRST) $(HISTORIES) $$journal && exit $$status
+endif
+
 budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says. Needs an idle machine, because load changes the batches.
 	@command -v valgrind >/dev/null || bash -ec 'source scripts/apt; install_packages "instructions are counted on Linux alone" valgrind'
 	.build/release/shoal-bench budget --rounds 1 --hold bench/results/budget.json
@@ -274,10 +287,11 @@ check-demo-build:
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, ageing, planted bugs, goals, budget, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
+nightly: ## Run what is too slow for `check`: campaigns with new random seeds, histories, ageing, planted bugs, goals, budget, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
 	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
 		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
 		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
+		.ci/step "histories" $(MAKE) histories ARGS= FIRST=$(FIRST); \
 		.ci/step "ageing" $(MAKE) ageing; \
 		.ci/step "planted bugs" $(MAKE) planted-bugs; \
 		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \

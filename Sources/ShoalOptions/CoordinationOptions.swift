@@ -36,6 +36,18 @@ package struct CoordinationOptions: ParsableArguments {
       valueName: "seconds"), transform: UnitParser.seconds)
   package var voterTimeout: Double?
 
+  @Flag(
+    help:
+      "With --expected-size: this server never returns after a graceful stop, so its vote ends then, even without a successor."
+  )
+  package var leaveForGood = false
+
+  @Flag(
+    help:
+      "With --expected-size: without a spare server, move a vote to any agent with --expected-size, even one without a state file."
+  )
+  package var acceptAnySpare = false
+
   @Option(
     name: .customLong("data-dir"),
     help: ArgumentHelp(
@@ -81,6 +93,10 @@ package struct CoordinationOptions: ParsableArguments {
         throw ValidationError("--voter-timeout needs --expected-size; named voters stay.")
       }
     }
+    for (option, isSet) in [("leave-for-good", leaveForGood), ("accept-any-spare", acceptAnySpare)]
+    where isSet && expectedSize == nil {
+      throw ValidationError("--\(option) needs --expected-size; give that too, or drop the option.")
+    }
     guard expectedSize.map({ (1...Quorum.seatLimit).contains($0) }) ?? true else {
       throw ValidationError("--expected-size is \(expectedSize ?? 0); give 1 to \(Quorum.seatLimit).")
     }
@@ -92,6 +108,8 @@ package struct CoordinationOptions: ParsableArguments {
     configuration.coordination.policy = policy.policy
     if let lease { configuration.coordination.leaseTime = .seconds(lease) }
     if let voterTimeout { configuration.coordination.voterTimeout = .seconds(voterTimeout) }
+    configuration.coordination.leavesForGood = leaveForGood
+    configuration.coordination.acceptsAnySpare = acceptAnySpare
     if !voters.isEmpty { configuration.coordination.quorum = .voters(Set(voters)) }
     if let expectedSize { configuration.coordination.quorum = .expectedSize(expectedSize) }
   }

@@ -62,6 +62,7 @@ extension MemberOptions {
     configuration.tags = tagValues
     if let metadataFile { configuration.metadata = try MetadataFile.read(metadataFile) }
     configuration.membership.foundsAloneAfter = foundAloneAfter.map { .seconds($0) }
+    if let foundingPatience { configuration.membership.foundingPatience = .seconds(foundingPatience) }
     if let toleratedFreeze { configuration.detection.toleratedFreeze = .seconds(toleratedFreeze) }
     // A pause of the process is tolerated at least as long as a freeze of the machine.
     configuration.detection.toleratedPause = max(

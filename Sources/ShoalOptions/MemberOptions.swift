@@ -104,7 +104,13 @@ package struct MemberOptions: ParsableArguments {
       valueName: "seconds"), transform: UnitParser.seconds)
   package var foundAloneAfter: Double?
 
-  @Flag(help: "Never start a new cluster; only join one. For all but the first servers.")
+  @Option(
+    help: ArgumentHelp(
+      "Seconds that new servers wait for further seeds before they start a cluster, if they are at most half of their seeds. Default 30.",
+      valueName: "seconds"), transform: UnitParser.seconds)
+  package var foundingPatience: Double?
+
+  @Flag(help: "Never start a new cluster; only join one. For all servers, once the cluster exists.")
   package var joinOnly = false
 
   @OptionGroup package var coordination: CoordinationOptions
@@ -228,6 +234,9 @@ package struct MemberOptions: ParsableArguments {
     }
     if let foundAloneAfter, !(1...86_400).contains(foundAloneAfter) {
       throw ValidationError("--found-alone-after is \(foundAloneAfter), but must be 1 to 86400 seconds.")
+    }
+    if let foundingPatience, !(0...86_400).contains(foundingPatience) {
+      throw ValidationError("--founding-patience is \(foundingPatience), but must be 0 to 86400 seconds.")
     }
     if foundAloneAfter != nil, joinOnly || role == .worker {
       throw ValidationError("--found-alone-after contradicts \(joinOnly ? "--join-only" : "--role worker"); drop one.")

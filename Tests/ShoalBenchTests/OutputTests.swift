@@ -236,7 +236,9 @@ import Testing
       let used = [
         "preset": "wan", "tolerated-freeze": "3", "voter": "[a, b, c]", "lease": "1", "suspicion": "lifeguard",
       ]
-      let unset = ["config", "expected-size", "tolerated-pause", "policy", "voter-timeout"]
+      let unset = [
+        "config", "expected-size", "tolerated-pause", "policy", "voter-timeout", "leave-for-good", "accept-any-spare",
+      ]
       let names = try text(page).matches(of: /\n\| `--([a-z-]+)/).map { String($0.1) }.filter { !unset.contains($0) }
       try #require(names.count > 25)
       let file = "\(folder)/<b>&.yaml"
@@ -247,6 +249,7 @@ import Testing
       let report = try Report(path: "\(folder)/a.json")
       let twin =
         "--preset wan --set detection.toleratedFreeze=3s --quorum 3 --lease 1 --set membership.foundsAloneAfter=1s"
+        + " --set membership.foundingPatience=1s"
       #expect(
         try report.preset == "wan"
           && report.metrics == Experiment("coordinator --nodes 5 --runs 1 \(twin)").run().metrics)

@@ -120,7 +120,7 @@ struct StoreTable {
       members[number].node.peers = living.filter { $0 != id(number) }
       members[number].node.seats =
         hasQuorum
-        ? SeatHolders(living: living, majority: members.count / 2 + 1, holderCount: members.count) : nil
+        ? SeatHolders(living: living, majority: members.count / 2 + 1, names: Array(0..<UInt64(members.count))) : nil
       members[number].act { [map] in $0.use(map, former: [], isLeaving: false, in: &$1) }
     }
   }

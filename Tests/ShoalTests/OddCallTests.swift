@@ -62,6 +62,23 @@ import Testing
     }
   }
 
+  @Test("a subscriber can choose to skip publications that it cannot decode", arguments: [false, true])
+  func skipsUndecodable(isOrdered: Bool) async throws {
+    try await withCluster(2) {
+      $0.messaging.reportsUndecodableAsGap = false
+    } test: { cluster in
+      let (seen, topic) = (SeenTexts(), Topic("numbers", order: isOrdered ? .total : .fifo))
+      cluster[1].handlers.onGap { _ in seen.note("gap", at: "") }
+      cluster[1].handlers.onOrderBroken { _ in seen.note("broken", at: "") }
+      cluster[1].handlers.onTopic(topic, of: Int.self) { seen.note("\($0) missed \($1.missed)", at: "") }
+      _ = try await cluster[0].publish(1, to: topic)
+      _ = try await cluster[0].publish("two", to: topic)
+      _ = try await cluster[0].publish(3, to: topic)
+      try await cluster.run(for: .seconds(5))
+      #expect(seen[""] == ["1 missed 0", "3 missed 0"])
+    }
+  }
+
   @Test("a producer can wait for room without a limit, until it is cancelled", arguments: [false, true])
   func backpressure(isClient: Bool) async throws {
     try await withCluster(2) { cluster in

@@ -4,12 +4,13 @@ import Testing
 
 /// Votes stay with servers.
 extension ServerTests {
-  @Test("a shutdown in turn leaves no vote with a worker, and costs the coordinator no lease")
+  @Test("a shutdown in turn leaves the quorum its size and no vote with a worker, and costs the coordinator no lease")
   func shutdown() async throws {
     try await TestCluster.run(members: 4, configure: Self.server) { cluster in
       for _ in 0..<2 { try await cluster.addMember(configure: Self.derived) }
       for number in [1, 2, 0] { await cluster.leave(number) }
-      #expect(Self.voters(at: cluster[4]) == ["node-3"] && cluster.logCount(with: "leaseLost") == 0)
+      #expect(
+        Self.voters(at: cluster[4]) == ["node-0", "node-2", "node-3"] && cluster.logCount(with: "leaseLost") == 0)
     }
   }
 
@@ -154,14 +155,48 @@ extension ServerTests {
     }
   }
 
-  @Test("when all servers are replaced gracefully, the new ones have a coordinator", arguments: 1...3, [false, true])
+  @Test("when all servers leave for good, the new ones have a coordinator", arguments: 1...3, [false, true])
   func replaced(early: Int, isTogether: Bool) async throws {
-    try await withCluster(3 + early, configure: Self.server) { cluster in
+    try await withCluster(3 + early, configure: Self.disposable) { cluster in
       for group in isTogether ? [[0, 1, 2]] : [[0], [1], [2]] {
         for leave in group.map({ number in cluster.task { await cluster.leave(number) } }) { try await leave.value }
       }
+      try await cluster.wait { cluster[3].coordinator != nil }
+      let isSmall = cluster[3].health.findings.contains { $0.cause == "The quorum has \(early) of 3 voters." }
+      #expect(isSmall == (early < 3), "\(cluster[3].health.summary)")
       for _ in early..<3 { try await cluster.addMember() }
       try await cluster.wait { cluster.isSettled && Self.voters(at: cluster[3]) == ["node-3", "node-4", "node-5"] }
+    }
+  }
+
+  @Test("servers that may leave for good keep their votes when they crash, and when all stop together")
+  func staysWhole() async throws {
+    try await TestCluster.run(members: 3, configure: Self.disposable) { cluster in
+      await cluster.crash(2)
+      try await cluster.run(for: .seconds(60))
+      #expect(Self.voters(at: cluster[0]) == Self.servers)
+      try await cluster.restart(2)
+      try await cluster.settle()
+      for leave in (0..<3).map({ number in cluster.task { await cluster.leave(number) } }) { try await leave.value }
+      for number in 0..<2 { try await cluster.restart(number) }
+      try await cluster.wait { cluster[0].coordinator != nil }
+      #expect(Self.voters(at: cluster[0]) == Self.servers)
+    }
+  }
+
+  @Test("with acceptsAnySpare, members without state files take the votes of dead servers", arguments: [false, true])
+  func anySpare(isAccepted: Bool) async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.coordination.acceptsAnySpare, $0.placement) = (.expectedSize(3), isAccepted, nil)
+    } test: { cluster in
+      for _ in 0..<2 { try await cluster.addMember { $0.stateFile = nil } }
+      for number in [2, 1] {
+        await cluster.crash(number)
+        try await cluster.run(for: .seconds(35))
+      }
+      #expect(cluster[0].isCoordinator == isAccepted)
+      for number in [2, 1] { try await cluster.restart(number) }
+      try await cluster.wait { Self.voters(at: cluster[0]) == Self.servers }
     }
   }
 }

@@ -14,6 +14,10 @@ import Testing
     $0.coordination.quorum = .expectedSize(3)
     $0.placement?.copies = 3
   }
+  static let disposable: Settings = {
+    server(&$0)
+    $0.coordination.leavesForGood = true
+  }
   static let plain: Settings = { ($0.coordination.quorum, $0.placement, $0.stateFile) = (.none, nil, nil) }
   static let declared: Settings = { ($0.coordination.role, $0.placement) = (.worker, nil) }
   static let derived: Settings = { ($0.coordination.isEligible, $0.placement) = (false, nil) }
@@ -38,6 +42,20 @@ import Testing
       #expect((3..<6).allSatisfy { cluster[$0].phase == .joining })
       cluster.heal()
       try await cluster.settle()
+    }
+  }
+
+  @Test("new servers that are half of their seeds found a cluster after foundingPatience", arguments: [0, 30])
+  func foundingPatience(seconds: Int) async throws {
+    try await TestCluster.run(members: 6, configure: Self.server) { cluster in
+      for number in 0..<6 { await cluster.crash(number) }
+      for number in 0..<3 {
+        try await cluster.restart(number, keepingDisk: false) {
+          ($0.seeds, $0.membership.foundingPatience) = (Self.seeds(0..<6), .seconds(seconds))
+        }
+      }
+      try await cluster.run(for: .seconds(15))
+      #expect((cluster[0].coordinator != nil) == (seconds == 0))
     }
   }
 

@@ -16,7 +16,7 @@ struct AgentFile: Sendable {
   /// Options that change the protocol. The others name addresses, files and stores, which scenarios do not have.
   private static let used: Set = [
     "preset", "tolerated-freeze", "tolerated-pause", "found-alone-after", "policy", "voter", "expected-size", "lease",
-    "cross-region-timeout", "voter-timeout", "suspicion",
+    "cross-region-timeout", "voter-timeout", "suspicion", "founding-patience", "leave-for-good", "accept-any-spare",
   ]
   /// Options that change the protocol, but are not simulated, or concern one member alone.
   private static let unused: Set = ["transport", "role", "not-eligible", "join-only"]

@@ -72,6 +72,7 @@ package struct ProtocolSetting: Sendable {
     entry("membership.joinRetryInterval", \.membership.joinRetryInterval),
     entry("membership.joinRetryLimit", \.membership.joinRetryLimit),
     entry("membership.foundsAloneAfter", \.membership.foundsAloneAfter),
+    entry("membership.foundingPatience", \.membership.foundingPatience),
     entry("membership.repairQuietTime", \.membership.repairQuietTime),
     entry("membership.repairPatience", \.membership.repairPatience),
     entry("membership.tombstoneLifetime", \.membership.tombstoneLifetime),
@@ -85,6 +86,8 @@ package struct ProtocolSetting: Sendable {
     entry("coordination.quorum", \.coordination.quorum),
     entry("coordination.leaseTime", \.coordination.leaseTime),
     entry("coordination.voterTimeout", \.coordination.voterTimeout),
+    entry("coordination.leavesForGood", \.coordination.leavesForGood),
+    entry("coordination.acceptsAnySpare", \.coordination.acceptsAnySpare),
     entry("messaging.messageLimit", \.messaging.messageLimit),
     entry("messaging.outboxLimit", \.messaging.outboxLimit),
     entry("messaging.outboxLimitInAll", \.messaging.outboxLimitInAll),
@@ -106,6 +109,7 @@ package struct ProtocolSetting: Sendable {
     entry("messaging.redialLimit", \.messaging.redialLimit),
     entry("messaging.clientLimit", \.messaging.clientLimit),
     entry("messaging.clientTimeout", \.messaging.clientTimeout),
+    entry("messaging.reportsUndecodableAsGap", \.messaging.reportsUndecodableAsGap),
   ]
 }
 

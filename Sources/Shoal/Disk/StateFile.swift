@@ -39,6 +39,7 @@ package final class StateFile: Sendable {
     self.unlock = Mutex(unlock)
     do throws(MeshError) {
       var memory = DurableVoteState()
+      memory.isBlank = true
       let stored = try Self.load(path, from: disk)
       if let (file, content) = stored, !isDisposable || (file.cluster, file.name) == (cluster, name) {
         guard isDisposable || (try? disk.read(path + Self.copyMark, limit: 0)) == nil else {

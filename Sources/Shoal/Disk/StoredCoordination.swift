@@ -26,6 +26,8 @@ struct StoredCoordination: Codable {
   var storesEpoch: UInt64?
   /// The names of the voters, for reports. Releases before 0.6 ignore and drop them.
   var voters: [String]?
+  /// True while the file may lack votes that were given under its name. Releases before 0.7 ignore and drop it.
+  var blank: Bool?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -67,6 +69,7 @@ struct StoredCoordination: Codable {
     }
     (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
     (storesEpoch, voters) = (memory.storesEpoch, memory.voterNames.isEmpty ? nil : memory.voterNames)
+    blank = memory.isBlank ? true : nil
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -82,6 +85,7 @@ struct StoredCoordination: Codable {
     memory.grantedEpoch = grantedEpoch
     memory.followedEpoch = followedEpoch
     memory.hasQuorum = quorum != 0
+    memory.isBlank = blank ?? false
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))
     (memory.cluster, memory.origin) = (clusterUID.flatMap { ClusterUID($0) }, origin.flatMap { UInt64($0, radix: 16) })
     // Earlier releases keep no origin. Their oldest entry is the same in a file and its copies.

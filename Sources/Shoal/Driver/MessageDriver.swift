@@ -76,7 +76,7 @@ final class MessageDriver: @unchecked Sendable {
     }
     receiver = MessageReceiver(
       nodeID: nodeID, handlers: handlers, gate: gate, tracing: tracing, logger: reporter.logger,
-      runningLimit: configuration.receiveLimitInAll)
+      runningLimit: configuration.receiveLimitInAll, reportsUndecodableAsGap: configuration.reportsUndecodableAsGap)
   }
 
   /// Makes this the driver of a member. Call it before `start`.

@@ -43,6 +43,26 @@ extension Mesh {
     return seats.filter { seat in !seat.isPresent || seat.name != name && silent.contains(seat.name ?? "") }
   }
 
+  /// Counts the voters of the quorum; nil without any.
+  ///
+  /// - Parameter name: a member that counts as present even if it is silent, because it is about to be restarted.
+  package func voterCount(besides name: String? = nil) -> VoterCount? {
+    let seats = seats
+    guard !seats.isEmpty else { return nil }
+    let (missing, living) = (missingVoters(besides: name), members)
+    let names = Set(seats.compactMap(\.name)).subtracting(missing.compactMap(\.name))
+    let present = living.filter { names.contains($0.name) }.sorted { $0.name < $1.name }
+    var count = VoterCount(size: seats.count, missing: missing.map(\.description))
+    count.wantedSize = quorum.seatCount
+    count.vacancies = missing.count(where: \.isVacant)
+    count.blank = present.filter(\.record.condition.hasBlankVote).map(\.name)
+    if living.contains(where: \.runsPlacement) { count.withoutPlacement = present.filter(\.lacksPlacement).map(\.name) }
+    count.areEvicted = missing.allSatisfy { $0.name.flatMap(latestMember)?.leaveReason == .evicted }
+    count.isRemembered = mayFoundAgain
+    if case .expectedSize = quorum { count.isOpen = true }
+    return count
+  }
+
   /// Whether the others hold this member for dead until its connection has been stable for `detection.returnProof`.
   package var isHeldDead: Bool { driver.read { $0.isProvingLinks } }
 
@@ -108,27 +128,18 @@ extension Mesh {
     // A zone with a single dead member need not be down, so only zones with two or more count.
     let deaths = Dictionary(grouping: dead.compactMap(\.zoneTitle)) { $0 }.filter { $0.value.count > 1 }
     facts.massFailure.zones = Set(deaths.keys).subtracting(living.compactMap(\.zoneTitle)).sorted()
-    let (seats, quorum, hasPlacement) = (seats, quorum, living.contains(where: \.runsPlacement))
+    let hasPlacement = living.contains(where: \.runsPlacement)
     facts.candidates = living.count { $0.couldCoordinate && !(hasPlacement && $0.lacksPlacement) }
-    if !seats.isEmpty {
-      let missing = missingVoters()
-      facts.quorum = .init(size: seats.count, missing: missing.map(\.description))
-      facts.quorum?.areEvicted = missing.allSatisfy { $0.name.flatMap(latestMember)?.leaveReason == .evicted }
-      facts.quorum?.wantedSize = quorum.seatCount
-      facts.quorum?.isRemembered = mayFoundAgain
-      let unfit = seats.compactMap { $0.name.flatMap(member(named:)) }.filter(\.lacksPlacement).map(\.name)
-      if !unfit.isEmpty, hasPlacement { facts.quorum?.withoutPlacement = unfit }
-    }
-    if case .expectedSize(let size) = quorum {
-      facts.quorum?.isOpen = true
-      if seats.isEmpty, driver.read({ $0.hasQuorum }) {
-        facts.awaitedVoters = driver.read { (size, $0.serverCount, $0.awaitedFounder?.name) }
-      }
+    facts.quorum = voterCount()
+    if case .expectedSize(let size) = quorum, facts.quorum == nil, driver.read({ $0.hasQuorum }) {
+      facts.awaitedVoters = driver.read { (size, $0.serverCount, $0.awaitedFounder?.name) }
     }
     facts.mayAnybodyCoordinate = living.contains(where: \.couldCoordinate)
     facts.hasCoordinator = coordinator != nil || !configuration.coordination.isEnabled
-    if let until = driver.read({ $0.reignHistory.last?.until }) {
-      facts.isVacancyLong = driver.runtime.now.wallMilliseconds > until + Self.longVacancyMilliseconds
+    if let since = driver.read({ [id] in
+      $0.reignHistory.isEmpty ? $0.explanation(id)?.statusSince : $0.reignHistory.last?.until
+    }) {
+      facts.isVacancyLong = driver.runtime.now.wallMilliseconds > since + Self.longVacancyMilliseconds
     }
     facts.identities = identityFindings
     return facts

@@ -18,11 +18,13 @@ extension Mesh {
     quorum != .none && driver.read { $0.findsNoMember } && !reignHistory.isEmpty
   }
 
-  /// The places in the quorum whose voters are absent or silent, if they leave no majority; otherwise nil.
+  /// The votes whose voters are absent or silent, if the others cannot elect a coordinator; otherwise nil.
   package var lostVoters: [Seat]? {
     // An isolated member suspects no others, although none of them answers.
-    let (size, lost) = (seats.count, isIsolated ? seats.filter { $0.name != myself.name } : missingVoters())
-    return phase == .admitted && size > 0 && 2 * lost.count >= size ? lost : nil
+    let lost = isIsolated ? seats.filter { $0.name != myself.name } : missingVoters()
+    guard phase == .admitted, var voters = voterCount() else { return nil }
+    voters.missing = lost.map(\.description)
+    return voters.canElect ? nil : lost
   }
 
   /// Returns `lostVoters` once all of them are declared dead. An isolated member takes 30 s for that.

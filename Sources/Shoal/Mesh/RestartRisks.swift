@@ -20,13 +20,10 @@ package struct RestartRisks: Codable, Sendable, Hashable {
       if let member = mesh.member(id), member.status.isLiving { members[member.name] = risk }
     }
     if let failure = mesh.startFailure { members[mesh.myself.name] = Self.wouldNotStart(failure) }
-    let seats = mesh.seats
-    for name in seats.compactMap(\.name) {
-      let away = mesh.missingVoters(besides: name)
-      guard !Self.allowsLoss(seats: seats.count, present: seats.count - away.count) else { continue }
-      let names = away.map(\.description).joined(separator: ", ")
-      members[name] =
-        "\(name) is a voter, and \(away.count) of \(seats.count) voters \(away.count == 1 ? "is" : "are") down: \(names)"
+    if let name = Self.lastCandidate(in: mesh) { members[name] = Self.lastCandidateRisk(name) }
+    for name in mesh.seats.compactMap(\.name) {
+      guard let risk = mesh.voterCount(besides: name)?.risk(ofLosing: name) else { continue }
+      members[name] = "\(name) is a voter, and \(risk)"
     }
   }
 
@@ -34,16 +31,23 @@ package struct RestartRisks: Codable, Sendable, Hashable {
 
   static func wouldNotStart(_ failure: String) -> String { "it would not start again: \(failure)" }
 
+  /// The only member that can coordinate a quorum of three or more voters, because the others are drained.
+  /// Nil if there is no such member.
+  package static func lastCandidate(in mesh: Mesh) -> String? {
+    let eligible =
+      mesh.seats.count < 3 ? [] : mesh.members.filter { $0.role == .member && !$0.flags.contains(.notEligible) }
+    let undrained = eligible.filter { !$0.isDrained }
+    return undrained.count == 1 && eligible.count > 1 ? undrained[0].name : nil
+  }
+
+  package static func lastCandidateRisk(_ name: String) -> String {
+    "only \(name) can coordinate, because the other servers are drained"
+  }
+
   /// Why no member should be restarted; nil when there is no common reason.
   package static func commonRisk(in mesh: Mesh) -> String? {
     if !mesh.isConverged { return "membership has not converged" }
     let needsCoordinator = mesh.driver.read { $0.hasQuorum } || mesh.members.contains { $0.isEligible }
     return needsCoordinator && mesh.coordinator == nil ? "no coordinator" : nil
-  }
-
-  /// Whether one more voter may be stopped: a majority stays, or all voters are there. With one or two voters, every
-  /// restart costs the majority.
-  package static func allowsLoss(seats: Int, present: Int) -> Bool {
-    present >= seats || present > seats / 2 + 1
   }
 }

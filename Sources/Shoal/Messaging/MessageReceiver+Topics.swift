@@ -85,6 +85,11 @@ extension MessageReceiver {
 
   /// Reports a publication that a subscriber could not decode as a gap, with the gap that came before it.
   private func reportUnread(_ publication: Publication, after missed: UInt64) async {
+    guard reportsUndecodableAsGap else {
+      // The next publication that can be decoded still tells of the earlier gap.
+      if missed > 0 { unread.add(TopicGap(topic: publication.topic, count: missed), among: handlers.subscriptions) }
+      return
+    }
     if let position = publication.position {
       // Observers take plain bytes, and have missed nothing.
       await handlers.current.orderHandler?(TopicPosition(epoch: position.epoch, number: max(1, position.number) - 1))

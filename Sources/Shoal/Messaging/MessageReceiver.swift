@@ -107,11 +107,13 @@ final class MessageReceiver: Sendable {
   /// Bytes of messages that a flow (an ordered queue) handles before it reports them as handled. The report lets their
   /// senders send more.
   private static let reportBytes = 65_536
+  let reportsUndecodableAsGap: Bool
 
   init(
     nodeID: NodeID, handlers: HandlerRegistry, gate: MessageGate, tracing: MessageTracing, logger: Logger,
-    runningLimit: Int
+    runningLimit: Int, reportsUndecodableAsGap: Bool
   ) {
+    self.reportsUndecodableAsGap = reportsUndecodableAsGap
     self.nodeID = nodeID
     self.runningLimit = runningLimit
     self.handlers = handlers

@@ -65,7 +65,7 @@ public struct ClusterHealth: Sendable, Hashable {
     if all.allSatisfy({ $0.level < .failing }) {
       all +=
         facts.application.findings(at: facts.name) + facts.regions.findings
-        + [facts.voterFinding, facts.coordinatorFinding].compactMap(\.self)
+        + facts.voterFindings + [facts.coordinatorFinding].compactMap(\.self)
         + facts.layers.regionFindings + facts.regions.tagFindings + facts.layers.findings + facts.memberFindings
       all += [facts.rulesFinding].compactMap(\.self)
     }

@@ -35,24 +35,6 @@ package struct ClusterHealthInputs: Sendable {
     var storeMargin: Int?
   }
 
-  package struct Quorum: Sendable {
-    package var size: Int
-    /// Absent voters of the quorum, by name if it is known.
-    package var missing: [String]
-    /// Whether an operator has evicted all absent voters.
-    var areEvicted = false
-    /// Whether another member can replace a voter that is gone.
-    package var isOpen = false
-    /// The number of voters in this member's settings. After `shoal recover`, `size` is lower.
-    package var wantedSize = 0
-    /// Whether this process has been a member before its restart, and knows the voters from then.
-    package var isRemembered = false
-    /// Voters that run without placement, in a cluster that has it.
-    package var withoutPlacement: [String] = []
-
-    package init(size: Int, missing: [String]) { (self.size, self.missing) = (size, missing) }
-  }
-
   /// A member is in a crash loop when this many of its processes have crashed within this time: five minutes.
   static let crashLoop: (crashes: Int, milliseconds: UInt64) = (3, 300_000)
 
@@ -86,7 +68,7 @@ package struct ClusterHealthInputs: Sendable {
   var regions = RegionHealthInputs()
   var application = ApplicationHealthInputs()
   var impairments = ImpairmentHealthInputs()
-  package var quorum: Quorum?
+  package var quorum: VoterCount?
   /// The number of servers that must have joined before any of them votes, those that have, and the founder if it is
   /// dead; nil once there are voters.
   package var awaitedVoters: (count: Int, joined: Int, deadFounder: String?)?
@@ -134,7 +116,7 @@ package struct ClusterHealthInputs: Sendable {
           level: .failing, cause: "\(name) is isolated: it cannot reach any other member.",
           effect: "Its member list is doubtful, and may be stale.",
           remedy: "Check its network. If that works, all other members are down: start them."
-            + (quorum == nil ? "" : " \(Self.recoveryHint)")))
+            + (quorum == nil ? "" : " \(VoterCount.recoveryHint)")))
     }
     if links.isHeldDead {
       findings.append(
@@ -161,7 +143,7 @@ package struct ClusterHealthInputs: Sendable {
     return findings
   }
 
-  var voterFinding: ClusterHealth.Finding? {
+  private var firstElectionFinding: ClusterHealth.Finding? {
     if let founder = awaitedVoters?.deadFounder {
       return Finding(
         level: .failing, cause: "\(founder) failed or became unreachable before it bootstrapped the quorum.",
@@ -176,56 +158,15 @@ package struct ClusterHealthInputs: Sendable {
           ? "No coordinator is elected until all \(count) have joined." : "There is no coordinator.",
         remedy: "Start the others.")
     }
-    guard let quorum else { return nil }
-    guard !quorum.missing.isEmpty else {
-      guard quorum.withoutPlacement.isEmpty else {
-        return Finding(
-          level: 2 * quorum.withoutPlacement.count >= quorum.size ? .failing : .degraded,
-          cause:
-            "\(quorum.withoutPlacement.count) of \(quorum.size) voters run without placement: \(Self.list(quorum.withoutPlacement)).",
-          effect: "Stores work only while a majority of the voters has placement (--copies) enabled.",
-          remedy: quorum.isOpen
-            ? "Start more agents with --copies; they then replace these voters."
-            : "Start them with --copies, or name other voters.")
-      }
-      guard quorum.size < quorum.wantedSize else { return nil }
-      return Finding(
-        level: .degraded, cause: "The quorum has \(quorum.size) of \(quorum.wantedSize) voters.",
-        effect: "It tolerates fewer failures than configured.",
-        remedy: quorum.isOpen ? "Start more agents. They must be servers." : "Start the agents that --voter names.")
-    }
-    let (missing, majority) = (quorum.missing.count, quorum.size / 2 + 1)
-    let present = quorum.size - missing
-    let areAway = missing == 1 ? "voters is down" : "voters are down"
-    let cause = "\(missing) of \(quorum.size) \(areAway): \(Self.list(quorum.missing))."
-    guard present < majority else {
-      let effect =
-        present == majority
-        ? "One more failure loses the quorum." : "The quorum tolerates \(Self.failures(present - majority))."
-      let remedy =
-        switch (quorum.areEvicted, quorum.isOpen) {
-        case (true, true): "Start another server for each evicted voter."
-        case (true, false): "Start a server under the name of each evicted voter."
-        case (false, true):
-          "Start it again, or start another server, which replaces it as a voter after --voter-timeout."
-        case (false, false): "Start \(missing == 1 ? "it" : "them") again."
-        }
-      return Finding(level: .degraded, cause: cause, effect: effect, remedy: remedy)
-    }
-    let needed = majority - present
-    return Finding(
-      level: .failing, cause: "Quorum lost. \(cause)",
-      effect: layers.storeMargin != nil
-        ? "There is no coordinator, and stores are unavailable." : "There is no coordinator.",
-      remedy: (missing == 1
-        ? "Start it. If it is gone for good, run \"shoal recover\"."
-        : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)")
-        + (links.isDeathDoubted || links.isSilenceDoubted
-          ? " But first check the network of \(name): no other member confirms this, so its list is doubtful." : ""))
+    return nil
   }
 
-  private static func failures(_ count: Int) -> String {
-    count == 0 ? "no failure" : count == 1 ? "1 more failure" : "\(count) more failures"
+  var voterFindings: [ClusterHealth.Finding] {
+    if let firstElectionFinding { return [firstElectionFinding] }
+    let doubt =
+      links.isDeathDoubted || links.isSilenceDoubted
+      ? "But first check the network of \(name): no other member confirms this, so its list is doubtful." : nil
+    return quorum?.findings(hasStores: layers.storeMargin != nil, doubt: doubt) ?? []
   }
 
   var rulesFinding: ClusterHealth.Finding? {
@@ -249,10 +190,8 @@ package struct ClusterHealthInputs: Sendable {
       remedy: "Correct the seeds that lead from one to the other. To move an agent, stop it and run \"shoal detach\".")
   }
 
-  private static let recoveryHint = "If they are gone for good, run \"shoal recover\"."
-
   var coordinatorFinding: ClusterHealth.Finding? {
-    guard !hasCoordinator, (voterFinding?.level ?? .well) < .failing else { return nil }
+    guard !hasCoordinator, voterFindings.allSatisfy({ $0.level < .failing }) else { return nil }
     let stopsStores = isVacancyLong && quorum != nil && layers.storeMargin != nil
     let level: ClusterHealth.Level = stopsStores ? .failing : .degraded
     let effect = stopsStores ? "Stores are unavailable." : "The coordinator's jobs are paused."
@@ -337,7 +276,7 @@ package struct ClusterHealthInputs: Sendable {
   var praise: String {
     let seats = quorum.map { ", \($0.size) of \($0.size) voters are up" } ?? ""
     let workers = deadWorkers == 0 ? "" : " \(deadWorkers) \(deadWorkers == 1 ? "worker has" : "workers have") died."
-    let margin = toleratedFailures.map { " The cluster tolerates \(Self.failures($0))." } ?? ""
+    let margin = toleratedFailures.map { " The cluster tolerates \(VoterCount.failures($0))." } ?? ""
     return (living == 1 ? "1 member is alive" : "\(deadWorkers == 0 ? "All " : "")\(living) members are alive")
       + "\(seats)\(layers.praise).\(workers)\(impairments.remark)\(warningSigns)\(margin)"
   }
@@ -352,8 +291,7 @@ package struct ClusterHealthInputs: Sendable {
   /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with
   /// placement, a replica of each key, and a member that may coordinate must remain.
   private var toleratedFailures: Int? {
-    let voters = quorum.map { ($0.size - 1) / 2 - $0.withoutPlacement.count }
-    guard let margin = [voters, layers.storeMargin].compactMap(\.self).min() else { return nil }
+    guard let margin = [quorum?.margin, layers.storeMargin].compactMap(\.self).min() else { return nil }
     return max(0, min(margin, (candidates ?? .max) - 1))
   }
 

@@ -74,7 +74,7 @@ final class MembershipEventLogger {
         "no seed is in a cluster, and this node only joins; start the first servers, or correct the seeds")
     case .fewSeedsMet:
       reporter.complain(
-        "most seeds are unreachable; waiting up to 30 s before bootstrapping a new cluster; check the firewall, and set --join-only if a cluster runs"
+        "most seeds are unreachable; waiting for them (--founding-patience) before bootstrapping a new cluster; check the firewall, and set --join-only if a cluster runs"
       )
     case .movedCluster(let former):
       reporter.complain(

@@ -12,7 +12,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var awaited: [String]
   /// Names of further such members that run, but with other store files than before.
   package var replaced: [String]
-  /// Absent voters, while the coordinator has made no partition map. It waits for them if others have lost their disks.
+  /// Voters that are absent or lack placement, while the coordinator has made no partition map. The coordinator waits
+  /// for them if other voters have lost their disks.
   package var awaitedVoters: [String]
   /// Partitions that have restarted without some of their entries, until an operator acknowledges that.
   package var restarted: [Int]
@@ -24,6 +25,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var rollbackFile: String?
   /// The voters that are absent, if they leave no majority.
   package var lostVoters: [String]?
+  /// The present voters that have started with empty disks, if the quorum is lost.
+  package var blankVoters: [String]?
   /// True when the agent has restarted, remembers a quorum, and finds no other member.
   package var alone: Bool?
   /// A member to ask about partitions, if this agent runs no placement.
@@ -32,12 +35,13 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package init(_ mesh: Mesh) async {
     setAsideElsewhere = await mesh.membersWithSetAsideEntries().map(\.name)
     (lostVoters, alone) = (mesh.lostVoters?.map(\.description), mesh.mayFoundAgain ? true : nil)
+    if lostVoters != nil, let blank = mesh.voterCount()?.blank, !blank.isEmpty { blankVoters = blank }
     (placedAt, rollbackFile) = (mesh.otherMemberWithPlacement, mesh.placement.rollbackFile)
     let facts = mesh.placement.keyFacts
     (name, waiting, awaited) = (mesh.myself.name, facts?.lost ?? 0, facts?.formerHolders ?? [])
     replaced = facts?.replacedHolders ?? []
     let hasNoMap = mesh.placement.isEnabled && mesh.placement.map.version.epoch < mesh.coordinator?.epoch ?? 0
-    awaitedVoters = hasNoMap ? mesh.missingVoters().map(\.description) : []
+    awaitedVoters = hasNoMap ? mesh.voterCount().map { $0.missing + $0.withoutPlacement } ?? [] : []
     (restarted, setAside) = (mesh.placement.map.unacknowledgedLosses, mesh.placement.setAsideFiles)
   }
 
@@ -60,6 +64,10 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
         "  are then lost.",
         "  \(Self.splitWarning)",
       ]
+      if let blankVoters {
+        lines.append(
+          "  The vote of \(blankVoters.joined(separator: ", ")) does not count yet, because of an empty disk.")
+      }
     }
     if !awaitedVoters.isEmpty {
       lines += [

@@ -70,13 +70,13 @@ package enum MonitoringRoutes {
     if let suspect = mesh.members.first(where: \.isSilent) {
       return "\(suspect.name) is not responding"
     }
-    let seats = mesh.seats
-    let present = seats.count(where: \.isPresent)
-    if !RestartRisks.allowsLoss(seats: seats.count, present: present) {
-      let missing = seats.filter { !$0.isPresent }.map(\.description).joined(separator: ", ")
-      let effect = 2 * present > seats.count ? "one more failure loses the quorum" : "the quorum is lost"
-      return "only \(present) of \(seats.count) voters are present, so \(effect); missing: \(missing)"
+    if let voters = mesh.voterCount(), let risk = voters.risk(ofLosing: nil) {
+      guard !voters.missing.isEmpty, voters.withoutPlacement.isEmpty else { return risk }
+      let effect = voters.canElect ? "one more failure loses the quorum" : "the quorum is lost"
+      let missing = voters.missing.joined(separator: ", ")
+      return "only \(voters.present) of \(voters.size) voters are present, so \(effect); missing: \(missing)"
     }
+    if let name = RestartRisks.lastCandidate(in: mesh) { return RestartRisks.lastCandidateRisk(name) }
     return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
   }
 }

@@ -28,6 +28,7 @@ struct EngineSettings {
   /// How long a process searches before it founds a cluster alone, if its seeds do not answer; nil when it searches for
   /// ever.
   let foundsAloneAfter: Nanoseconds?
+  let foundingPatience: Nanoseconds
   /// Whether this process never founds a new cluster.
   let joinsOnly: Bool
   let tombstoneLifetime: Nanoseconds
@@ -52,6 +53,7 @@ struct EngineSettings {
   let voters: [UInt64]?
   let leaseTime: Nanoseconds
   let voterTimeout: Nanoseconds
+  let acceptsAnySpare: Bool
   /// The hash of all configured rules for choosing the coordinator; 0 for the default rules.
   let coordinationRules: UInt64
   /// The hash of the rules for choosing the coordinator, as Shoal 0.1 computes it. Members that run Shoal 0.1 are
@@ -112,6 +114,7 @@ struct EngineSettings {
     joinRetryInterval = Nanoseconds(configuration.membership.joinRetryInterval)
     joinRetryLimit = Nanoseconds(configuration.membership.joinRetryLimit)
     foundsAloneAfter = configuration.membership.foundsAloneAfter.map { Nanoseconds($0) }
+    foundingPatience = Nanoseconds(configuration.membership.foundingPatience)
     joinsOnly = configuration.membership.joinsOnly
     tombstoneLifetime = Nanoseconds(configuration.membership.tombstoneLifetime)
     tombstoneLimit = configuration.membership.tombstoneLimit
@@ -125,6 +128,7 @@ struct EngineSettings {
     if case .voters(let names) = quorum { voters = VoterSet.hashes(of: names) } else { voters = nil }
     leaseTime = Nanoseconds(configuration.coordination.leaseTime)
     voterTimeout = Nanoseconds(configuration.coordination.voterTimeout)
+    acceptsAnySpare = configuration.coordination.acceptsAnySpare
     firstCoordinationRules =
       quorum == .none
       ? ranking.fingerprint
@@ -134,7 +138,8 @@ struct EngineSettings {
     profile = ElectionProfile(
       role: configuration.coordination.role, hasStateFile: remembers,
       isEligible: configuration.coordination.isEligible && (isCoordinating || quorum == .none),
-      namesVoters: voters != nil, quorumSize: isCoordinating ? quorum.seatCount : 0, leaseTime: leaseTime)
+      namesVoters: voters != nil, leavesForGood: configuration.coordination.leavesForGood,
+      quorumSize: isCoordinating ? quorum.seatCount : 0, leaseTime: leaseTime)
     let isServer = profile.role == .server || profile.quorumSize > 0 && profile.isEligible && identity.role == .member
     isDisposable = !isServer && !identity.holdsData
   }

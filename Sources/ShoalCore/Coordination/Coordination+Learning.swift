@@ -15,7 +15,7 @@ extension Coordination {
   mutating func learn(
     _ seats: VoterSet, from source: VoterListRule.Source, names: [String] = [], in context: inout EngineContext
   ) {
-    let isNew = votes.take(seats, from: source, by: listRule(in: context))
+    let isNew = votes.take(seats, from: source, by: listRule(in: context), as: context.members.me.nameHash)
     if !names.isEmpty { votes.updateNames(told: names, in: context) }
     guard isNew else { return }
     if lease?.seats.replaces(seats, isHeld: false) == false { releaseLease(in: &context) }

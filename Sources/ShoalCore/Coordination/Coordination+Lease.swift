@@ -29,13 +29,15 @@ extension Coordination {
 
   // MARK: Attempts to get a lease
 
-  /// Whether a majority of the voters is alive, as far as this member knows. Without it, there is no use in a claim to
-  /// coordinate, which needs their votes.
+  /// Whether enough voters are alive to elect a coordinator, as far as this member knows. Without them, there is no use
+  /// in a claim to coordinate.
   func hasLivingMajority(in context: borrowing EngineContext) -> Bool {
     guard context.hasQuorum else { return true }
     let (list, _) = votersToClaim(in: context)
     guard let list else { return false }
-    return list.livingCount(in: context) >= list.majority
+    let living = list.livingRecords(in: context)
+    let blank = living.count { $0.condition.hasBlankVote }
+    return Turnout(voters: list.names.count, majority: list.majority, present: living.count, blank: blank).mayDecide
   }
 
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
@@ -105,7 +107,7 @@ extension Coordination {
     if votes.grant(request, to: context.members.me.id, now: context.now) { remember(in: &context) }
     // This member's own vote counts only once it is saved to disk. Until then, leave it to a later round of requests.
     guard !context.settings.remembers || writes.isSaved else { return }
-    takeGrant(by: context.members.me.nameHash, sequence: sequence, in: &context)
+    takeGrant(by: context.members.me.nameHash, isBlank: votes.isBlank, sequence: sequence, in: &context)
   }
 
   mutating func takeLeaseAnswer(
@@ -118,7 +120,7 @@ extension Coordination {
     guard lease != nil else { return }
     switch answer.verdict {
     case .granted:
-      takeGrant(by: context.members.record(index).nameHash, sequence: sequence, in: &context)
+      takeGrant(by: context.members.record(index).nameHash, isBlank: answer.isBlank, sequence: sequence, in: &context)
     case .epochIsOver:
       context.members.note(epoch: answer.epoch)
       guard let lease = self.lease, !lease.isHeld, context.members.highestEpoch > lease.epoch else { return }
@@ -129,8 +131,10 @@ extension Coordination {
     }
   }
 
-  private mutating func takeGrant(by name: UInt64, sequence: UInt32, in context: inout EngineContext) {
-    let isCounted = role.updateLease { [now = context.now] in $0.granted(by: name, sequence: sequence, now: now) }
+  private mutating func takeGrant(by name: UInt64, isBlank: Bool, sequence: UInt32, in context: inout EngineContext) {
+    // Before the first election, all voters are blank, and none has anything to remember.
+    let (isBlank, now) = (isBlank && votes.knowsTerms, context.now)
+    let isCounted = role.updateLease { $0.granted(by: name, isBlank: isBlank, sequence: sequence, now: now) }
     guard isCounted == true, let lease = self.lease else { return }
     guard !lease.isHeld else {
       if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
@@ -151,6 +155,7 @@ extension Coordination {
       lease.nextRound = renewal
     }
     armCoordination(at: renewal, for: .lease, in: &context)
+    if votes.noteVictory() { remember(in: &context) }
     // A new cluster gets its UID before any member coordinates.
     if !votes.knowsTerms, missingUID(under: lease, in: context) != nil {
       voterPlan.lookAgain()

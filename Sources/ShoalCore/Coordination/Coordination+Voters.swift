@@ -8,11 +8,7 @@ extension Coordination {
     // Coordinators of earlier releases move a vote only after its member has left.
     guard coordinator?.predatesRelays != true, coordinator?.hasQuorumSetting != false else { return false }
     let zones = VoterZones(seats, in: context)
-    if seats.contains(name),
-      seats.size > size || coordinator?.predatesRoles != true && zones.superfluous(wanted: size, in: context) != nil
-    {
-      return true
-    }
+    if seats.contains(name), seats.size > size || zones.departing(in: context) != nil { return true }
     guard seats.size > seats.majority else { return false }
     if seats.names.count < seats.size { return zones.next(wanted: size, in: context)?.isRetiring == false }
     return seats.contains(name) && zones.successor(of: name, in: context)?.isRetiring == false

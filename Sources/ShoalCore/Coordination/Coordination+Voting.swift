@@ -44,6 +44,7 @@ extension Coordination {
       }
       return
     }
+    if request.isFirst, votes.noteFirstElection() { remember(in: &context) }
     let claimant = context.members.id(index)
     let verdict = verdict(on: request, by: claimant, in: context)
     guard verdict == .granted else {
@@ -90,7 +91,7 @@ extension Coordination {
   ) {
     if verdict == .granted { context.counters.leasesGranted += 1 }
     let answer = LeaseAnswer(
-      verdict, epoch: context.members.highestEpoch, seats: votes.list,
+      verdict, epoch: context.members.highestEpoch, isBlank: votes.isBlank, seats: votes.list,
       absentNames: verdict == .otherSeats ? votes.names.absent(in: context) : [])
     sendLease(.leaseAnswer, sequence: sequence, to: index, in: &context) { answer.write(to: &$0) }
   }
@@ -120,6 +121,7 @@ extension Coordination {
     memory.highestEpoch = context.members.highestEpoch
     memory.grantedEpoch = votes.own.epoch
     memory.grantedTo = votes.own.claimant
+    memory.isBlank = votes.isBlank
     memory.followedEpoch = terms.highestEpoch
     (memory.seats, memory.voterNames) = (votes.list, votes.names.all)
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.

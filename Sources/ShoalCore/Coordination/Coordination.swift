@@ -36,8 +36,9 @@ struct Coordination {
   /// - Parameters:
   ///   - memory: the coordination state from before a restart; nil when there is none.
   ///   - hasQuorum: whether a quorum is configured now.
-  init(memory: DurableVoteState?, hasQuorum: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
-    votes = Votes(memory: memory, hasQuorum: hasQuorum, abstainsUntil: abstainsUntil)
+  ///   - remembers: whether this member has a state file.
+  init(memory: DurableVoteState?, hasQuorum: Bool, remembers: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
+    votes = Votes(memory: memory, hasQuorum: hasQuorum, remembers: remembers, abstainsUntil: abstainsUntil)
     partitions = PartitionSummaryPublisher(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
     terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
   }

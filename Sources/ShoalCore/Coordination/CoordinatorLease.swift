@@ -23,6 +23,8 @@ struct CoordinatorLease {
   private(set) var end = Instant.zero
   /// Whether a majority of voters has granted the lease, so that this member coordinates.
   var isHeld = false
+  /// Whether the voters that granted the lease at first may have forgotten a decision, since most had lost their disks.
+  private(set) var hasBlankMajority = false
   /// When the voters are asked again to grant or renew the lease.
   var nextRound = Instant.zero
   /// When this member gives up an attempt to get the lease. Without any vote, that is after all votes for a crashed
@@ -36,6 +38,8 @@ struct CoordinatorLease {
     var askedAt: Instant?
     /// Whether the voter has stored the present list of voters, `seats`.
     var holdsSeats = false
+    /// Whether the voter has lost its state file. Once the lease is held, its grants count like any others.
+    var isBlank = false
   }
 
   private struct Round {
@@ -106,12 +110,14 @@ struct CoordinatorLease {
 
   /// Records a voter's vote for the lease. Returns false when the vote answers no known request, or when the member is
   /// not on the list of voters.
-  mutating func granted(by name: UInt64, sequence: UInt32, now: Instant) -> Bool {
+  mutating func granted(by name: UInt64, isBlank: Bool, sequence: UInt32, now: Instant) -> Bool {
     guard let round = rounds.first(where: { $0.sequence == sequence }),
       let place = grants.firstIndex(where: { $0.name == name })
     else { return false }
     if grants.allSatisfy({ $0.askedAt == nil }) { giveUpAt = min(giveUpAt, now + leaseTime / 2) }
     grants[place].askedAt = max(grants[place].askedAt ?? .zero, round.sentAt)
+    grants[place].isBlank = isBlank
+    if !isHeld { hasBlankMajority = grants.count(where: \.isBlank) >= seats.majority }
     if round.change == seats.change { grants[place].holdsSeats = true }
     if before != nil, grants.count(where: { $0.holdsSeats && seats.contains($0.name) }) >= seats.majority {
       before = nil
@@ -138,8 +144,11 @@ struct CoordinatorLease {
     var latest = Instant.zero
     for grant in grants {
       guard let asked = grant.askedAt, asked > latest else { continue }
-      let count = grants.count { other in list.contains(other.name) && other.askedAt.map { $0 >= asked } ?? false }
-      if count >= list.majority { latest = asked }
+      func counts(_ other: Grant) -> Bool { list.contains(other.name) && other.askedAt.map { $0 >= asked } ?? false }
+      let blank = isHeld ? 0 : grants.count { counts($0) && $0.isBlank }
+      let turnout = Turnout(
+        voters: list.names.count, majority: list.majority, present: grants.count(where: counts), blank: blank)
+      if turnout.mayDecide { latest = asked }
     }
     return latest
   }

@@ -62,6 +62,7 @@ package struct LeaseRequest: Hashable, Sendable {
 /// |---|---|
 /// | 1 | `LeaseVerdict` |
 /// | 8 | the highest epoch that the voter knows of |
+/// | 1 | only with the verdict `granted`, and only if it is not 0: flags: 1 the vote is blank; see `Votes` |
 /// | 14 + 8 each | only with the verdict `otherSeats`: the voters that the member knows; empty if it knows none |
 /// | 1 + text each | only after voters with a UID: the number of names, and the names of absent voters |
 ///
@@ -69,13 +70,17 @@ package struct LeaseRequest: Hashable, Sendable {
 struct LeaseAnswer: Hashable, Sendable {
   var verdict: LeaseVerdict
   var epoch: UInt64
+  var isBlank: Bool
   var seats: VoterSet?
   var absentNames: [String] = []
 
   /// The most names in an answer, so that it fits in a datagram. Further ones are left out.
   private static let nameLimit = 3
 
-  init(_ verdict: LeaseVerdict, epoch: UInt64, seats: VoterSet? = nil, absentNames: [String] = []) {
+  init(
+    _ verdict: LeaseVerdict, epoch: UInt64, isBlank: Bool = false, seats: VoterSet? = nil, absentNames: [String] = []
+  ) {
+    self.isBlank = isBlank && verdict == .granted
     self.verdict = verdict
     self.epoch = epoch
     self.seats = verdict == .otherSeats ? seats ?? VoterSet(names: []) : nil
@@ -86,6 +91,7 @@ struct LeaseAnswer: Hashable, Sendable {
   init(from reader: inout ByteReader) throws(WireError) {
     verdict = LeaseVerdict(rawValue: try reader.readUInt8()) ?? .abstains
     epoch = try reader.readUInt64()
+    isBlank = verdict == .granted && !reader.isAtEnd ? try reader.readUInt8() & 1 != 0 : false
     seats = verdict == .otherSeats ? try VoterSet(from: &reader) : nil
     guard seats?.cluster != nil, !reader.isAtEnd else { return }
     for _ in 0..<min(Int(try reader.readUInt8()), Self.nameLimit) {
@@ -96,6 +102,7 @@ struct LeaseAnswer: Hashable, Sendable {
   func write(to bytes: inout [UInt8]) {
     bytes.write(verdict.rawValue)
     bytes.write(epoch)
+    if isBlank { bytes.write(UInt8(1)) }
     seats?.write(to: &bytes)
     guard !absentNames.isEmpty else { return }
     let start = bytes.count

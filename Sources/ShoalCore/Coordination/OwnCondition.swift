@@ -20,6 +20,7 @@ struct OwnCondition {
   private var isNeededByElection = false
   /// The version of the candidates for which `isCalledBack` was last true.
   private var answeredVersion: UInt64?
+  private var hasBlankVote = false
 
   init(_ impairments: Impairments) { self.impairments = impairments }
 
@@ -29,6 +30,9 @@ struct OwnCondition {
     let version = context.members.table.coordination.version
     return exchange(&answeredVersion, with: version) != version
   }
+
+  /// Notes whether this member's vote is blank. Returns whether that is news.
+  mutating func noteBlankVote(_ isBlank: Bool) -> Bool { exchange(&hasBlankVote, with: isBlank) != isBlank }
 
   /// Notes that impairments have begun or ended. Returns whether that is news.
   @discardableResult
@@ -52,6 +56,7 @@ struct OwnCondition {
     let me = context.members.me
     var condition = me.condition
     condition.impairments = impairments
+    condition.hasBlankVote = hasBlankVote
     condition.standsAside = !isDrained && !impairments.isEmpty && standsAside(in: context)
     let flags = isDrained || condition.standsAside ? me.flags.union(.draining) : me.flags.subtracting(.draining)
     guard condition != me.condition || flags != me.flags else { return nil }

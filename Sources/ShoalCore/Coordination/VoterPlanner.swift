@@ -105,7 +105,7 @@ struct VoterPlanner {
   )? {
     let (seats, zones) = (lease.seats, VoterZones(lease.seats, in: context))
     let haveAllAnnounced = departuresSince.map { context.now >= $0 + Self.departurePatience } ?? true
-    if haveAllAnnounced, let name = zones.superfluous(wanted: size, in: context),
+    if haveAllAnnounced, let name = zones.departing(in: context),
       zones.successor(of: name, in: context)?.isRetiring != false
     {
       return (seats.names.filter { $0 != name }, seats.size - 1)
@@ -152,6 +152,12 @@ struct VoterPlanner {
         let successor = zones.successor(of: name, in: context)
       else { continue }
       if !successor.isLeaving, hasLeft || successor.isStable { return (name, successor) }
+    }
+    // A drained voter still does its job. So the spare first replaces a voter that does not.
+    if !zones.retiring.isEmpty, !zones.isAnyLeaving, let repair = zones.surplus(in: context),
+      zones.lacksEssentials(repair.voter, of: repair.spare)
+    {
+      return repair
     }
     for name in zones.retiring {
       if let successor = zones.successor(of: name, in: context), !successor.isRetiring { return (name, successor) }

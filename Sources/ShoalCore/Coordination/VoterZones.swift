@@ -1,8 +1,8 @@
 /// Chooses the members that should vote. Voters must be fit for the job, and are spread over regions first, and then
 /// over zones, so that the failure of one of them does not take away the majority.
 ///
-/// A server's vote moves only to another server. A member that may not coordinate takes one only as a tie-breaker: it
-/// is the better voter, and those that may coordinate stay a majority.
+/// Unless `acceptsAnySpare` is set, a server's vote moves only to another server. A member that may not coordinate
+/// takes one only as a tie-breaker: it is the better voter, and those that may coordinate stay a majority.
 struct VoterZones {
   /// A member that has a vote, or could get one.
   struct Candidate {
@@ -73,7 +73,9 @@ struct VoterZones {
   /// tie-breaker, or in a cluster that has no further server. O(members).
   func next(wanted size: Int, in context: borrowing EngineContext) -> Candidate? {
     let needs = holders.reduce(VoterFitness()) { $0.union($1.fitness) }.intersection(.server)
-    let mayBeAny = holders.count { $0.offers(needs) } > size / 2 || !hasHadSpare(offering: needs, in: context)
+    let mayBeAny =
+      holders.count { $0.offers(needs) } > size / 2 || !hasHadSpare(offering: needs, in: context)
+      || context.settings.acceptsAnySpare
     return best(offering: mayBeAny ? [] : needs, in: context)
   }
 
@@ -103,7 +105,8 @@ struct VoterZones {
 
   /// Returns the best member that may take a voter's vote; nil if the vote must wait for its voter. O(members).
   func successor(of name: UInt64, in context: borrowing EngineContext) -> Candidate? {
-    best(offering: needs(of: name, in: context), in: context)
+    if let server = best(offering: needs(of: name, in: context), in: context) { return server }
+    return context.settings.acceptsAnySpare ? best(offering: [], in: context) : nil
   }
 
   /// What a voter and at least one other voter have. An unknown voter counts as a server.
@@ -124,21 +127,22 @@ struct VoterZones {
 
   private var missing: [UInt64] { seats.names.filter { name in !holders.contains { $0.name == name } } }
 
-  /// Returns a voter whose vote ends without a successor, because the servers are being replaced and the old ones would
-  /// take the majority with them. The list grows again as further servers join. O(members).
+  /// Returns a voter whose vote ends without a successor, because it has declared that it never returns, and leaves or
+  /// has left. Nothing else makes the list shorter than its setting. It grows again as servers join. O(members).
   ///
-  /// That needs a server beyond the list, and only newer servers that stay. So a fixed set of servers keeps all its
-  /// votes when it is shut down.
-  func superfluous(wanted size: Int, in context: borrowing EngineContext) -> UInt64? {
-    let (leaving, staying) = (holders.filter(\.isLeaving), holders.filter { !$0.isLeaving })
-    guard let last = leaving.max(by: { $0.record.seniority < $1.record.seniority }) else { return nil }
-    let needs = last.fitness.intersection(.server)
-    guard size >= 3, (1..<seats.majority).contains(staying.count), seats.names.count == seats.size,
-      staying.allSatisfy({ $0.record.seniority > last.record.seniority && $0.offers(needs) }),
-      missing.allSatisfy({ context.members.table.departedName(among: [$0]) != nil }),
-      seats.size < size || hasHadSpare(offering: needs, in: context)
-    else { return nil }
-    return missing.first ?? last.name
+  /// If no voter stays, the whole cluster is being shut down, and all keep their votes.
+  func departing(in context: borrowing EngineContext) -> UInt64? {
+    guard holders.contains(where: { !$0.isLeaving }) else { return nil }
+    let gone = missing.filter { name in
+      guard let index = context.members.table.formerHolder(ofName: name) else { return false }
+      return context.members.table.leaveReason(index) == .left && context.members.record(index).leavesForGood
+    }
+    // The coordinator goes last, because it has to make the changes.
+    let leaving = holders.filter { $0.isLeaving && $0.record.leavesForGood }.sorted {
+      $0.record.reign == nil && $1.record.reign != nil
+    }
+    let majorityAfterwards = (seats.size - 1) / 2 + 1
+    return (gone + leaving.map(\.name)).first { name in holders.count { $0.name != name } >= majorityAfterwards }
   }
 
   /// Whether a member without a vote offers this, or did until it left or died. An evicted member does not count.
@@ -165,6 +169,11 @@ struct VoterZones {
       if let worst { return (worst.name, spare) }
     }
     return nil
+  }
+
+  /// Whether a living voter lacks placement or the quorum setting, which a spare has.
+  func lacksEssentials(_ name: UInt64, of spare: Candidate) -> Bool {
+    holders.contains { $0.name == name && $0.fitness.essentialRank < spare.fitness.essentialRank }
   }
 
   /// The living voters, beginning with the least fit voter in the most crowded zone.

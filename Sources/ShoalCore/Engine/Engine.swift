@@ -93,7 +93,7 @@ package struct Engine: ~Copyable {
       patience: Nanoseconds(configuration.membership.repairPatience), now: instant)
     seeds = SeedSearch(retryInterval: settings.joinRetryInterval, retryLimit: settings.joinRetryLimit)
     coordination = Coordination(
-      memory: memory, hasQuorum: settings.quorum != .none,
+      memory: memory, hasQuorum: settings.quorum != .none, remembers: settings.remembers,
       abstainsUntil: instant + CoordinatorLease.promise(max(settings.leaseTime, memory?.leaseTime ?? 0)),
       wallMilliseconds: now.wallMilliseconds)
     if let memory {
@@ -109,7 +109,8 @@ package struct Engine: ~Copyable {
   }
 
   mutating func end(_ outbox: inout Outbox) {
-    if condition.isCalledBack(in: context) { watchCondition() }
+    let hasVoteChanged = condition.noteBlankVote(hasBlankVote)
+    if condition.isCalledBack(in: context) || hasVoteChanged { watchCondition() }
     followChanges()
     if context.hasQuorum, detector.suspicions.count > 0 || coordination.passesOverAny { passOverPaused() }
     coordination.settle(in: &context)

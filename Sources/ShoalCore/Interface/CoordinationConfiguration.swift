@@ -27,6 +27,14 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// 10 s. Default 15 s, 1 s to 1 day. With a higher value, votes stay in place during reboots, but a second failure
   /// within that time can cost the quorum.
   public var voterTimeout: Duration = .seconds(15)
+  /// With `Quorum.expectedSize`: declares that this server never returns after a graceful leave, as in a deployment
+  /// whose servers get new names. Default false. Its vote then ends with its leave even if no server can take it over.
+  /// The quorum is smaller until further servers join, and a quorum of one voter keeps one replica of each write.
+  public var leavesForGood: Bool = false
+  /// With `Quorum.expectedSize`: whether a vote that no spare server can take moves to any member with the quorum
+  /// setting, even one without a state file or placement. Default false: the vote waits for a server. The coordinator's
+  /// value applies, so give all servers the same. A voter without a state file forgets its votes at each restart.
+  public var acceptsAnySpare: Bool = false
 
   /// Makes the default settings.
   public init() {}

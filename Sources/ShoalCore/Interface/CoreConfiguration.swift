@@ -199,8 +199,11 @@ public struct MembershipConfiguration: Sendable, Hashable {
   /// other at the start then each found a cluster, and these clusters merge when they meet. A node does not found a
   /// cluster while a seed node's name fails to resolve.
   public var foundsAloneAfter: Duration?
+  /// How long new servers of a quorum wait for further seed nodes before they found a cluster, if they are at most half
+  /// of their seed nodes. The others may be a running cluster behind a firewall. Default 30 s, 0 to 1 day.
+  public var foundingPatience: Duration = .seconds(30)
   /// Whether this member only joins, and never founds a new cluster, whatever its seeds are. Default false. Set it on
-  /// all but the first servers. With its state file, the member can still restart the cluster that it was in.
+  /// all servers once the cluster exists. With its state file, the member can still restart the cluster that it was in.
   public var joinsOnly: Bool = false
   /// How long two differing member lists must stay unchanged before anti-entropy reconciles them. Default 300 ms.
   public var repairQuietTime: Duration = .milliseconds(300)
@@ -237,6 +240,9 @@ public struct MembershipConfiguration: Sendable, Hashable {
         foundsAloneAfter >= .seconds(1) && foundsAloneAfter <= .seconds(86_400), "membership.foundsAloneAfter",
         foundsAloneAfter, "1 s to 1 day, or nil")
     }
+    try ConfigurationError.require(
+      foundingPatience >= .zero && foundingPatience <= .seconds(86_400), "membership.foundingPatience",
+      foundingPatience, "0 to 1 day")
     try ConfigurationError.require(
       repairQuietTime >= .zero, "membership.repairQuietTime", repairQuietTime, "not negative")
     try ConfigurationError.require(

@@ -13,6 +13,8 @@ package struct DurableVoteState: Sendable, Equatable {
   package var hasQuorum = false
   /// The quorum's voters as this member last knew them; nil if it never knew them.
   package var seats: VoterSet?
+  /// Whether the state began empty, so that it may lack votes that were given under the member's name; see `Votes`.
+  package var isBlank = false
   /// The names of these voters, as far as this member knows them.
   package var voterNames: [String] = []
   /// The UID of this member's cluster; nil while it has none.

@@ -66,6 +66,9 @@ public struct MessagingConfiguration: Sendable, Hashable {
   /// How long a session between a client and a member outlives its connection. Then waiting messages end as
   /// `notDelivered` or `unknown`. Default 10 s, 100 ms to 1 h.
   public var clientTimeout: Duration = .seconds(10)
+  /// Whether a publication that a subscriber cannot decode is a gap, so that `onGap` or `onOrderBroken` runs. Default
+  /// true. Set it to false for topics with values of several types. Such publications are then only logged and counted.
+  public var reportsUndecodableAsGap: Bool = true
   /// Whether the transport can expand compressed frames. Each connection then tells its peer so.
   package var offersCompression = false
 

@@ -8,7 +8,7 @@ public struct Seat: Sendable, Hashable {
   /// member that was meant.
   public let similarName: String?
   /// Whether the vote waits for a server that takes it.
-  var isVacant = false
+  package var isVacant = false
 }
 
 extension Seat: CustomStringConvertible {

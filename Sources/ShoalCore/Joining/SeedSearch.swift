@@ -195,10 +195,6 @@ struct SeedSearch {
   // seed with the lowest NodeID founds the cluster. It first waits until it has heard of all other seeds. Otherwise two
   // seeds might each believe that they have the lowest NodeID.
 
-  /// How long new servers wait for further seeds, if they are no majority of them. The others may be a running cluster
-  /// behind a firewall that has yet to learn the new addresses.
-  private static let minorityPatience = Nanoseconds.seconds(30)
-
   /// Whether this process must found the cluster. That is so when every other seed is unreachable or has a higher
   /// NodeID, and one of them has asked this process for admission.
   func mustFound(in context: borrowing EngineContext) -> Bool {
@@ -219,7 +215,7 @@ struct SeedSearch {
   /// Whether this new server has met other searching seeds, but too few to found a quorum yet.
   func awaitsMoreSeeds(in context: borrowing EngineContext) -> Bool {
     guard hasMet, context.settings.keepsClusterUID, context.cluster.uid == nil,
-      duration(at: context.now) < Self.minorityPatience
+      duration(at: context.now) < context.settings.foundingPatience
     else { return false }
     return 2 * (searchingCount(among: found) + 1) <= found.count + 1
   }

@@ -81,13 +81,16 @@ public struct SeatHolders: Sendable, Hashable {
   public let living: [NodeID]
   /// Votes that a coordinator needs: more than half of all votes, including those of dead members.
   public let majority: Int
-  /// Number of members with a vote, living or not.
-  package let holderCount: Int
+  /// The hashes of the names of all members with a vote, living or not.
+  package let names: [UInt64]
 
-  package init(living: [NodeID], majority: Int, holderCount: Int) {
+  /// Whether a decision needs several voters. Stores then acknowledge no write that only one replica has.
+  package var isShared: Bool { majority > 1 }
+
+  package init(living: [NodeID], majority: Int, names: [UInt64]) {
     self.living = living
     self.majority = majority
-    self.holderCount = holderCount
+    self.names = names
   }
 }
 

@@ -13,6 +13,11 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
 
   /// Whether this member is the coordinator at this very moment. With a quorum, its lease must still last.
   package internal(set) var isCoordinating = false
+  /// Whether this member has a vote that its former process may still use, behind a network partition.
+  package internal(set) var hasBlankVote = false
+  /// Whether a majority of the voters had lost their state files when they elected this member. Their other files may
+  /// have been the only trace of what the cluster has stored.
+  package internal(set) var isElectedByBlankMajority = false
 
   /// This machine's clock, in milliseconds since 1970. It may jump, and differs from other machines' clocks.
   package var wallMilliseconds: UInt64 = 0

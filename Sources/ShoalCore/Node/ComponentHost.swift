@@ -134,6 +134,14 @@ struct ComponentHost {
     for index in residents.indices { residents[index].context.seats = seats }
   }
 
+  /// Tells components of votes that were cast without the state files of their names.
+  mutating func noteVotes(isOwnBlank: Bool, isMajorityBlank: Bool) {
+    for index in residents.indices {
+      residents[index].context.hasBlankVote = isOwnBlank
+      residents[index].context.isElectedByBlankMajority = isMajorityBlank
+    }
+  }
+
   /// Passes a message to the component that it names. Without that component, the message is dropped.
   mutating func received(_ message: Message, from sender: NodeID, now: Instant) {
     guard let index = names.firstIndex(of: message.name) else { return }

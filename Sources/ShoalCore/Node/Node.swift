@@ -298,6 +298,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
       if components.voterChanges != engine.voterChanges {
         components.follow(engine.seatHolders, after: engine.voterChanges)
       }
+      components.noteVotes(isOwnBlank: engine.hasBlankVote, isMajorityBlank: engine.isElectedByBlankMajority)
       components.networkProvenUntil = engine.networkProvenUntil
       components.wallMilliseconds = now.wallMilliseconds
     }

@@ -18,6 +18,10 @@ package protocol NodeEngine: ~Copyable {
   var seatHolders: SeatHolders? { get }
   /// Rises when a vote goes to another member.
   var voterChanges: UInt32 { get }
+  /// Whether this member is a voter that has lost its state file, and no coordinator has accepted its vote since.
+  var hasBlankVote: Bool { get }
+  /// Whether a majority of the voters had lost their state files when they elected this member.
+  var isElectedByBlankMajority: Bool { get }
   /// What this member asks of its election strategy; nil with the built-in rule.
   var candidacy: Candidacy? { get }
 
@@ -54,6 +58,8 @@ extension Engine: NodeEngine {
   package func isOtherLiving(_ id: NodeID) -> Bool { id != context.members.me.id && context.members.isLiving(id) }
 
   package var voterChanges: UInt32 { coordination.votes.list?.change ?? 0 }
+  package var hasBlankVote: Bool { coordination.votes.hasBlankVote }
+  package var isElectedByBlankMajority: Bool { coordination.lease?.hasBlankMajority ?? false }
 
   package var seatHolders: SeatHolders? {
     guard let seats = coordination.seats(in: context) else { return nil }
@@ -61,7 +67,7 @@ extension Engine: NodeEngine {
       name == context.members.me.nameHash
         ? context.members.me.id : context.members.table.livingHolder(ofName: name).map { context.members.id($0) }
     }
-    return SeatHolders(living: living, majority: seats.majority, holderCount: seats.names.count)
+    return SeatHolders(living: living, majority: seats.majority, names: seats.names)
   }
 }
 
@@ -74,6 +80,8 @@ extension ClientEngine: NodeEngine {
   package func isOtherLiving(_ id: NodeID) -> Bool { false }
   package var seatHolders: SeatHolders? { nil }
   package var voterChanges: UInt32 { 0 }
+  package var hasBlankVote: Bool { false }
+  package var isElectedByBlankMajority: Bool { false }
   package var candidacy: Candidacy? { nil }
   package mutating func perform(_ request: ComponentRequest, now: Now, into outbox: inout Outbox) {}
   package mutating func clientGone(_ peer: NodeID) {}

@@ -3,7 +3,7 @@
 /// | bytes | field |
 /// |---|---|
 /// | 1 | `Impairments` |
-/// | 1 | flags: 1 has a health check · 2 that check is for another process · 4 stands aside |
+/// | 1 | flags: 1 has a health check · 2 that check is for another process · 4 stands aside · 8 blank vote |
 ///
 /// Bytes behind these are fields of later versions and are skipped.
 package struct MemberCondition: Equatable, Sendable {
@@ -13,17 +13,23 @@ package struct MemberCondition: Equatable, Sendable {
   package var checksOtherProcess = false
   /// Whether the member has set its flag `draining` because of an impairment. Otherwise an operator has set it.
   var standsAside = false
+  /// Whether the member is a voter that has lost its state file, and no coordinator has accepted its vote since.
+  package var hasBlankVote = false
 
   package init() {}
 
   var bytes: [UInt8] {
-    [impairments.rawValue, (hasCheck ? 1 : 0) | (checksOtherProcess ? 2 : 0) | (standsAside ? 4 : 0)]
+    [
+      impairments.rawValue,
+      (hasCheck ? 1 : 0) | (checksOtherProcess ? 2 : 0) | (standsAside ? 4 : 0) | (hasBlankVote ? 8 : 0),
+    ]
   }
 
   init(from reader: inout ByteReader) throws(WireError) {
     impairments = Impairments(rawValue: try reader.readUInt8())
     let flags = try reader.readUInt8()
     (hasCheck, checksOtherProcess, standsAside) = (flags & 1 != 0, flags & 2 != 0, flags & 4 != 0)
+    hasBlankVote = flags & 8 != 0
   }
 }
 

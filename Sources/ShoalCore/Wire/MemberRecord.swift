@@ -267,7 +267,7 @@ extension MemberRecord {
   }
   package var name: String { String(decoding: bytes[nameRange], as: UTF8.self) }
   /// A stable hash of the name, by which the member table finds members.
-  var nameHash: UInt64 { StableHash.hash(of: bytes.rawSpan.extracting(nameRange)) }
+  package var nameHash: UInt64 { StableHash.hash(of: bytes.rawSpan.extracting(nameRange)) }
 
   package var tags: [String: String] {
     var tags: [String: String] = [:]

@@ -33,7 +33,7 @@ extension LocalPartition {
       comparison.isComplete(
         holders: followers.filter(\.isHolder).map(\.id), returned: away.filter { context.node.peers.contains($0) },
         others: followers.filter { !$0.isHolder }.map(\.id) + away, witnesses: witnesses,
-        isFull: context.node.seats.map { $0.living.count >= $0.holderCount } ?? true, at: context.now)
+        isFull: context.node.seats.map { $0.living.count >= $0.names.count } ?? true, at: context.now)
     else { return }
     guard let source = comparison.latest(of: replica.lineage, among: followers, former: former) else {
       return endComparison(in: &context)

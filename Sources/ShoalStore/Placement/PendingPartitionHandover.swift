@@ -32,7 +32,8 @@ package struct PendingPartitionHandover: Sendable, Hashable {
         || partition.eligible.contains(id) || partition.majority?.members.contains(id) == true
     }
     (partitions, onlyCopies, self.hasVote) = (needed.count, needed.count { $0.holders == [id] }, hasVote)
-    hasTakers = !takers.isEmpty && map?.copies ?? 0 > 0
+    let isReserve = seats?.isShared == true && map?.copies == 2 && map?.reserve(among: living)?.id == id
+    hasTakers = !takers.isEmpty && map?.copies ?? 0 > 0 && !isReserve
     mayCoordinate = living.canElect(with: seats)
   }
 }

@@ -11,6 +11,8 @@ package struct PlacementComponent: RecordPersisting {
   private static let gathering = Duration.milliseconds(10)
   /// Delay before the coordinator sends the partition map again to a member that a message has not reached.
   private static let patience = Duration.seconds(1)
+  /// Interval at which a member that has put an offer aside checks whether its vote still is blank.
+  private static let blankVoteInterval = Duration.milliseconds(100)
 
   package let configuration: PlacementConfiguration
   private let observer: (any PlacementObserver)?
@@ -82,6 +84,7 @@ package struct PlacementComponent: RecordPersisting {
       guard let member = event.member else { return }
       guard !member.lacksPlacement else { return follow(withoutPlacement: member, in: &context) }
       members[member.id] = member
+      register.noteName(of: member)
       if case .joined = event {
         register.missed(member.id)
         expectMap(with: member, at: context.now)
@@ -105,7 +108,7 @@ package struct PlacementComponent: RecordPersisting {
 
   /// Follows a member that runs without placement. It may report that the cluster had stores before.
   private mutating func follow(withoutPlacement member: Member, in context: inout ComponentContext) {
-    register.exclude(member.id)
+    register.exclude(member)
     if summary == nil { summarize(in: &context) }
     if member.status.isLiving, member.partitions?.flags.contains(.hadStores) == true {
       witnesses.insert(member.id)
@@ -118,8 +121,13 @@ package struct PlacementComponent: RecordPersisting {
   /// Tells members without placement about the partitions, while this member coordinates.
   private mutating func summarize(in context: inout ComponentContext) {
     var next: PartitionMapSummary?
-    if register.hasOutsiders, register.isCoordinating, map.version.epoch > 0 {
-      next = PartitionMapSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
+    if register.hasOutsiders, register.isCoordinating {
+      if map.version.epoch > 0 {
+        next = PartitionMapSummary(map.summaryFlags(configuration), firstEpoch: map.firstEpoch)
+      }
+      if register.isStalled, configuration.hasStores {
+        next = PartitionMapSummary(next?.flags.union(.unavailable) ?? .unavailable, firstEpoch: map.firstEpoch)
+      }
     }
     if exchange(&summary, with: next) != next { context.publish(next) }
   }
@@ -161,6 +169,7 @@ package struct PlacementComponent: RecordPersisting {
 
   package mutating func wake(in context: inout ComponentContext) {
     wakeTime = nil
+    if register.hasDeferred { react(to: register.takeDeferred(in: &context), in: &context) }
     react(to: register.written(in: &context), in: &context)
     let permitsItself = context.isCoordinating && register.isLatest(map.version)
     stores?.advance(permitsItself: permitsItself, in: &context)
@@ -199,15 +208,23 @@ package struct PlacementComponent: RecordPersisting {
     case .holds:
       use(in: &context)
       replan(in: &context)
+    case .mayBeOutdated:
+      doubtsMap = true
+      replan(in: &context)
     case .mayChange: replan(in: &context)
     case nil: break
     }
+    if register.hasDeferred { wake(at: context.now + Self.blankVoteInterval, in: &context) }
+    guard register.watchAgreement(in: context) else { return }
+    observer?.noteStall(register.isStalled)
+    summarize(in: &context)
   }
 
   // MARK: Planning partition maps as the coordinator
 
   private mutating func follow(_ reign: Reign?, in context: inout ComponentContext) {
     if let reign, reign.coordinator == context.nodeID {
+      if context.isElectedByBlankMajority, configuration.hasStores { register.noteMissedMap() }
       coordinator = PlacementCoordinator(configuration, observer: observer)
       react(to: register.begin(epoch: reign.epoch, in: &context), in: &context)
       arm(in: &context)

@@ -126,7 +126,8 @@ struct PlacementCoordinator {
     }
     let living = Set(peers.filter { !reports.silent.contains($0) } + [context.nodeID])
     let replaced = reclaim(&next, members, among: living, at: context.nodeID)
-    let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants)
+    let keepsTwo = configuration.hasStores && configuration.copies > 1 && context.seats?.isShared == true
+    let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants, keepsTwo: keepsTwo)
     let staying = Set(nodes.filter { !$0.isLeaving }.map(\.id))
     let absent = Set(next.partitions.flatMap(\.keepers)).subtracting(staying)
     absences.follow(absent, leaving: absent.intersection(living), replaced: replaced, members, at: now)
@@ -138,9 +139,12 @@ struct PlacementCoordinator {
     refusals = refusals.filter { $0.value > now }
     let silent = nodes.filter { $0.weight == 0 && members[$0.id]?.placementWeight ?? 0 > 0 }.map(\.id)
     let undecided = countUndecided(silent, at: now)
-    // The last member that stays does not acknowledge writes alone before the others are gone: the quorum may go with
-    // them.
-    let isLastPair = latest.copies > 1 && staying.count < nodes.count && nodes.count { $0.weight > 0 } == 1
+    // The last member that takes partitions does not acknowledge writes alone while another one can keep a replica. With
+    // a quorum of one, it still waits until the others have left: the quorum may go with them.
+    let hasSecond = keepsTwo && !isOnlyStoreMember(among: peers, members, in: context)
+    let awaitsLeave = latest.copies > 1 && staying.count < nodes.count
+    let takers = nodes.count { $0.weight > 0 }
+    let isLastPair = hasSecond && takers + undecided == 1 || awaitsLeave && takers == 1
     let bound = next.groups(sharedHome: configuration.home).compactMap {
       $0.home?.isBound == true ? $0.home?.region : nil
     }
@@ -149,7 +153,7 @@ struct PlacementCoordinator {
     }
     let absentRegions = absences.absentRegions(empty: empty, at: now)
     var planner = PlacementPlanner(
-      nodes: nodes, undecided: max(undecided, isLastPair ? 1 : 0), copies: configuration.copies,
+      nodes: nodes, undecided: max(undecided, isLastPair ? 2 - takers : 0), copies: configuration.copies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
       isAwaited: { [absences] id, isAlone in isAlone ? standing(id) != .lost : absences.keepsClaim(id, at: now) },
@@ -163,6 +167,21 @@ struct PlacementCoordinator {
     next.copies = planner.copies
     if configuration.hasStores { finish(&next, after: latest, by: rules) }
     return next
+  }
+
+  /// Whether one member certainly is the only one with stores and a weight. Drained, leaving and silent members count
+  /// too. A member that has not reported yet has stores if its settings are this coordinator's.
+  private func isOnlyStoreMember(
+    among peers: [NodeID], _ members: [NodeID: Member], in context: borrowing ComponentContext
+  ) -> Bool {
+    let living = peers + [context.nodeID]
+    // Without a majority, the map takes effect only when absent voters return, and these may have stores.
+    if let seats = context.seats, seats.living.count(where: living.contains) < seats.majority { return false }
+    let settings = members[context.nodeID]?.record.placementSettings
+    let withStores = living.compactMap { members[$0] }.filter {
+      reports.has($0.id) || $0.record.placementSettings == settings
+    }
+    return withStores.count { $0.role == .member && $0.weight > 0 } <= 1
   }
 
   /// Applies what owners have reported on their partitions' present holders.
@@ -239,9 +258,12 @@ struct PlacementCoordinator {
 
   /// Describes the living members for the planner. Members that have never answered and have no partitions get weight
   /// 0: they may run without placement.
+  ///
+  /// - Parameter keepsTwo: whether a drained member keeps the second replicas if no other member can. Otherwise the last
+  ///   member would acknowledge writes alone.
   private func nodes(
     _ living: [NodeID], at own: NodeID, for map: PlacementMap, _ members: [NodeID: Member],
-    _ participants: Set<NodeID>
+    _ participants: Set<NodeID>, keepsTwo: Bool
   ) -> [PlacementPlanner.Node] {
     // With stores, only members that have reported get partitions. Others may have no stores, and would lose the
     // entries.
@@ -250,7 +272,12 @@ struct PlacementCoordinator {
       participants = participants.filter { $0 == own || reports.has($0) }
     }
     for partition in map.partitions { participants.formUnion(partition.keepers + partition.moves.map(\.target)) }
+    let candidates = living.filter(participants.contains).compactMap { members[$0] }
+    let reserve = keepsTwo ? map.reserve(among: candidates) : nil
     return living.map { id in
+      if let reserve, reserve.id == id {
+        return .init(id: id, weight: reserve.weight, region: reserve.region, zone: reserve.zone, relief: .ownership)
+      }
       let weight = participants.contains(id) ? members[id]?.placementWeight ?? 0 : 0
       let isLeaving = configuration.hasData && members[id]?.flags.contains(.leaving) == true
       return .init(

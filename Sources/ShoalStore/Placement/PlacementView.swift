@@ -12,6 +12,8 @@ package protocol PlacementObserver: StoreDelegate {
   func offer(_ map: PlacementMap)
   /// Announces that a new partition map with more copies of each partition is expected, since a member has joined.
   func expectMap()
+  /// Reports that the coordinator cannot put a map in force, or that it can again.
+  func noteStall(_ isStalled: Bool)
   /// Whether to report rebalancings through `note`. Default false: `PlacementComponent` then needs no timers for them.
   var hearsRebalancings: Bool { get }
   /// Reports that partitions begin to move to other members, or that all of them have moved.
@@ -21,6 +23,7 @@ package protocol PlacementObserver: StoreDelegate {
 extension PlacementObserver {
   package func offer(_ map: PlacementMap) {}
   package func expectMap() {}
+  package func noteStall(_ isStalled: Bool) {}
   package var hearsRebalancings: Bool { false }
   package func note(_ rebalancing: PlacementMap.Rebalancing, at member: NodeID) {}
 }
@@ -46,6 +49,7 @@ package final class PlacementView: PlacementObserver {
     /// Until when to expect a new partition map that keeps more copies of each partition than the present one; nil when
     /// none is expected.
     var mapExpectedUntil: Instant?
+    var isStalled = false
     var watchers: [Int: AsyncStream<PlacementMap>.Continuation] = [:]
     /// The rebalancing under way; nil when there is none.
     var rebalancing: PlacementMap.Rebalancing?
@@ -102,6 +106,11 @@ package final class PlacementView: PlacementObserver {
   static let mapPatience = Duration.seconds(5)
 
   package func expectMap() { state.withLock { $0.mapExpectedUntil = now() + Nanoseconds(Self.mapPatience) } }
+
+  /// Whether the coordinator has failed for several seconds to put a partition map in force.
+  package var isStalled: Bool { state.withLock { $0.isStalled } }
+
+  package func noteStall(_ isStalled: Bool) { state.withLock { $0.isStalled = isStalled } }
 
   // Services look up a key for each of their calls, so these methods hold the lock only briefly: they hash the key
   // before, and copy just the answer out of the map.

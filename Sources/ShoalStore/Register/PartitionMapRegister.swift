@@ -18,6 +18,8 @@ struct PartitionMapRegister {
   enum News {
     /// This coordinator may change the partition map, or has heard from another member that can take partitions.
     case mayChange
+    /// This coordinator may change the partition map, but voters that have lost their disks may have had a later one.
+    case mayBeOutdated
     /// A new partition map is in force.
     case holds
   }
@@ -26,6 +28,9 @@ struct PartitionMapRegister {
   private struct Reign {
     /// The version of the latest map that this coordinator has made.
     var version: PlacementMap.Version
+    /// The voters at the beginning of the term. Votes may move before the map is found, but the new voters have had no
+    /// part in the earlier maps.
+    let electors: SeatHolders?
     /// Members that have answered the coordinator's latest message, this one included.
     var answers: Set<NodeID> = []
     /// When the coordinator asks members for their partition maps again, or stops waiting for them.
@@ -57,6 +62,8 @@ struct PartitionMapRegister {
   /// How long a lone founder waits before its stores answer. It may have restarted, and its former cluster looks for it
   /// once a second.
   private static let foundingTime = Duration.seconds(2)
+  /// How long the next map may take before it counts as stalled. A coordinator that works needs `patience` at most.
+  private static let stallTime = Duration.seconds(5)
   /// Version of the empty map of a member that has only heard that a map exists. Real maps have higher versions.
   private static let missedVersion = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 1)
 
@@ -69,16 +76,31 @@ struct PartitionMapRegister {
   private var reign: Reign?
   /// Members that say that they run without placement. They get no messages, so they may be very many.
   private var outsiders: Set<NodeID> = []
+  /// The outsiders that are tie-breakers: they vote, but neither coordinate nor keep maps.
+  private var tieBreakers: Set<NodeID> = []
+  /// The hashes of the names of tie-breakers, and of all members that may run placement.
+  private var names: [NodeID: UInt64] = [:]
   /// The latest partition map is on this member's disk once the node's `writtenVersion` has reached this number.
   private var keptVersion: UInt64 = 0
 
+  /// The latest offer that came while this member's vote was blank. Keeping it then could put a map in force that the
+  /// majority around this member's former process never sees.
+  private var deferred: (map: PlacementMap, holds: Bool, sender: NodeID)?
+  /// Since when this member has waited for the coordinator's next map, and the map that it has meanwhile.
+  private var pending: (after: PlacementMap.Version, since: Duration)?
+  /// Whether the coordinator has failed for `stallTime` to put a map in force. Partitions then get no new owners or
+  /// replicas, so stores stop answering.
+  private(set) var isStalled = false
+
   /// Time for which a new coordinator waits for absent voters when others have lost their disks; nil for ever.
   private let lossTime: Duration?
+  private let keepsEntriesOnDisk: Bool
   /// Whether a lone founder waits for `foundingTime`.
   private let waitsAsFounder: Bool
 
   init(_ configuration: PlacementConfiguration) {
-    lossTime = configuration.isOnDisk && configuration.hasStores ? configuration.lostPartitionWait : .zero
+    keepsEntriesOnDisk = configuration.isOnDisk && configuration.hasStores
+    lossTime = keepsEntriesOnDisk ? configuration.lostPartitionWait : .zero
     waitsAsFounder = configuration.hasStores && !configuration.isStandalone
     map = PlacementMap(configuration)
     latest = map
@@ -90,6 +112,8 @@ struct PartitionMapRegister {
   /// under way.
   var mayWrite: Bool { reign.map { $0.isReady && !$0.isOffering } ?? false }
   var isCoordinating: Bool { reign != nil }
+  /// Whether an offer waits for `takeDeferred`.
+  var hasDeferred: Bool { deferred != nil }
   /// Whether the cluster has had a partition map, even if this member lacks it.
   private var knowsOfMap: Bool { latest.version >= Self.missedVersion }
   /// Whether this coordinator has made the latest partition map.
@@ -105,6 +129,18 @@ struct PartitionMapRegister {
   /// any.
   var nextDeadline: Duration? { reign.flatMap { $0.isReady ? nil : $0.readingUntil } }
 
+  /// Notes whether the members still agree on maps in time. Returns whether `isStalled` has changed.
+  mutating func watchAgreement(in context: borrowing ComponentContext) -> Bool {
+    // A member with a blank vote waits for its own acceptance, which says nothing about the coordinator.
+    var isPending = false
+    if let term = context.coordinator, !context.hasBlankVote, deferred == nil {
+      isPending = map.version.epoch < term.epoch || map.version < latest.version
+    }
+    if !isPending || pending?.after != map.version { pending = isPending ? (map.version, context.now) : nil }
+    let isOverdue = pending.map { context.now >= $0.since + Self.stallTime } ?? false
+    return exchange(&isStalled, with: isOverdue) != isOverdue
+  }
+
   // MARK: Members that take part
 
   /// The other living members, sorted by NodeID, except those that say that they run without placement.
@@ -115,11 +151,21 @@ struct PartitionMapRegister {
   var hasOutsiders: Bool { !outsiders.isEmpty }
 
   /// Notes that a member runs without placement.
-  mutating func exclude(_ member: NodeID) { outsiders.insert(member) }
+  mutating func exclude(_ member: Member) {
+    outsiders.insert(member.id)
+    guard member.record.isTieBreaker else { return }
+    tieBreakers.insert(member.id)
+    noteName(of: member)
+  }
+
+  /// Notes the name of a member, by which it may have a vote.
+  mutating func noteName(of member: Member) { names[member.id] = member.record.nameHash }
 
   /// Drops the notes on a member that has been removed from the member list.
   mutating func forget(_ member: NodeID) {
     outsiders.remove(member)
+    tieBreakers.remove(member)
+    names[member] = nil
     reign?.participants.remove(member)
   }
 
@@ -175,13 +221,34 @@ struct PartitionMapRegister {
   /// Whether to delay the first partition map, because absent voters may have a later one than all living members. A
   /// voter that has lost its disk may have been part of the majority that had it.
   func awaitsVoters(in context: borrowing ComponentContext) -> Bool {
-    guard let reign, !reign.isReady, let seats = context.seats, knowsOfMap,
+    guard let reign, !reign.isReady, let seats = context.seats, let turnout,
       reign.lossEnd.map({ context.now < $0 }) ?? true
     else { return false }
-    let answered = seats.living.filter(reign.answers.contains)
-    let witnesses = answered.count { !reign.blank.contains($0) }
-    return answered.count >= seats.majority && answered.count < seats.holderCount
-      && seats.holderCount - witnesses >= seats.majority
+    return seats.living.count(where: reign.answers.contains) >= seats.majority && !turnout.needsNoAbsentVoter
+  }
+
+  /// How many of the voters that have elected this coordinator have sent it their maps; nil without a quorum, and in a
+  /// cluster that has had no map.
+  private var turnout: Turnout? {
+    guard let reign, let electors = reign.electors, knowsOfMap else { return nil }
+    func voters(among members: Set<NodeID>) -> Set<UInt64> {
+      Set(members.compactMap { names[$0] }).intersection(electors.names)
+    }
+    // A tie-breaker was part of no majority for a map, unless it has been a server with replicas.
+    let bystanders = voters(among: tieBreakers).subtracting(latest.names.values.map { StableHash.hash(of: $0) })
+    let present = voters(among: reign.answers).union(bystanders)
+    let witnesses = voters(among: reign.answers.subtracting(reign.blank)).union(bystanders)
+    return Turnout(
+      voters: electors.names.count, majority: electors.majority, present: present.count,
+      blank: present.count - witnesses.count)
+  }
+
+  /// Goes on from the latest map that this coordinator has found.
+  private mutating func becomeReady() -> News {
+    let mayBeOutdated = turnout.map { !$0.knowsEveryDecision } ?? false
+    reign?.isReady = true
+    // Without disks, a restart looks like a lost disk. Without any map, the claims of members tell what is lost.
+    return mayBeOutdated && keepsEntriesOnDisk && latest.version.epoch > 0 ? .mayBeOutdated : .mayChange
   }
 
   /// Ends the wait for absent voters, as an operator has asked.
@@ -201,7 +268,8 @@ struct PartitionMapRegister {
     keep(in: &context)
     let first = PlacementMap.Version(epoch: epoch, coordinator: context.nodeID)
     reign = Reign(
-      version: latest.version.isSameTerm(as: first) ? latest.version : first, claimsEnd: context.now + Self.claimTime)
+      version: latest.version.isSameTerm(as: first) ? latest.version : first, electors: context.seats,
+      claimsEnd: context.now + Self.claimTime)
     reign?.participants.insert(context.nodeID)
     reign?.lossEnd = lossTime.map { context.now + $0 }
     if latest.version.epoch == 0 { reign?.blank.insert(context.nodeID) }
@@ -264,6 +332,12 @@ struct PartitionMapRegister {
       if map.version.epoch == 0 { reign?.blank.insert(sender) }
       reign?.answers.insert(sender)
       return beginIfKnown(in: context)
+    case .offer(let map, let holds) where context.hasBlankVote:
+      if deferred.map({ $0.map.version <= map.version }) ?? true { deferred = (map, holds, sender) }
+      return nil
+    case .holds(let version) where version == deferred?.map.version:
+      deferred?.holds = true
+      return nil
     case .offer(let map, let holds):
       guard map.version.epoch >= epoch, map.version >= latest.version, context.accepts(epoch: map.version.epoch) else {
         return nil
@@ -285,6 +359,12 @@ struct PartitionMapRegister {
       return holdIfKept(in: &context) ?? (isNew ? .mayChange : nil)
     case .holds(let version): return version == latest.version && map.version < version ? use() : nil
     }
+  }
+
+  /// Takes the offer that has waited while this member's vote was blank.
+  mutating func takeDeferred(in context: inout ComponentContext) -> News? {
+    guard !context.hasBlankVote, let (map, holds, sender) = deferred.take() else { return nil }
+    return receive(.offer(map, holds: holds), from: sender, in: &context)
   }
 
   /// Checks whether this member's disk has the latest partition map by now. Only then does this member count among the
@@ -313,8 +393,7 @@ struct PartitionMapRegister {
       ask(in: &context)
       return nil
     }
-    self.reign?.isReady = true
-    return .mayChange
+    return becomeReady()
   }
 
   /// Sends the latest partition map to members that have missed it.
@@ -350,8 +429,7 @@ struct PartitionMapRegister {
     let haveAllAnswered = peers(in: context).allSatisfy { reign?.answers.contains($0) ?? false }
     guard haveAllAnswered && hasEnoughAnswers(in: context), !awaitsClaims(at: context.now), !awaitsVoters(in: context)
     else { return nil }
-    reign?.isReady = true
-    return .mayChange
+    return becomeReady()
   }
 
   private mutating func holdIfKept(in context: inout ComponentContext) -> News? {

@@ -149,6 +149,7 @@ public final class TestCluster: Sendable {
     let following = members.filter(\.configuration.coordination.isEnabled)
     return members.allSatisfy { mesh in
       mesh.phase == .admitted && mesh.fingerprint == members[0].fingerprint && mesh.members.count == members.count
+        && !mesh.myself.record.condition.hasBlankVote
         && (!mesh.placement.isEnabled
           || mesh.placement.isComplete && mesh.placement.map.version == members[0].placement.map.version)
     } && following.allSatisfy { $0.coordinator == following[0].coordinator }

@@ -8,8 +8,8 @@ private let samples = ProcessInfo.processInfo.environment["SHOAL_SAMPLES"] ?? ""
 extension DataFieldTests {
   /// The files of three agents of each earlier release. A script beside them starts agents and compares their answers.
   @Suite(.enabled(if: !samples.isEmpty, "SHOAL_SAMPLES names no folder of samples")) struct AgentSampleTests {
-    /// The commits of the releases 0.2.0 to 0.5.0.
-    static let releases = ["246b4cc", "eeba5ad4", "70d7164a", "e31c1dc5"]
+    /// The commits of the releases 0.2.0 to 0.6.0.
+    static let releases = ["246b4cc", "eeba5ad4", "70d7164a", "e31c1dc5", "1ee590fa"]
 
     @Test(
       "agents find all that an earlier release has stored, after graceful leaves and after a crash",

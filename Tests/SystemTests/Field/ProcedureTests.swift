@@ -75,6 +75,20 @@ extension DataFieldTests {
       }
     }
 
+    @Test("servers whose volumes come late start no empty cluster, and have all entries once the volumes are there")
+    func lateVolumes() async throws {
+      try await OperatedCluster.run { cluster in
+        let folder = ".local/state/shoal"
+        try await cluster.stop(Self.hosts)
+        try await cluster.shell(
+          "mv \(folder) volume; mkdir \(folder); if systemctl start; then exit 1; fi", on: Self.hosts)
+        for host in Self.hosts { #expect(cluster.network.log(of: host).contains("cluster.key")) }
+        try await cluster.shell("rm -r \(folder); mv volume \(folder); systemctl start", on: Self.hosts)
+        try await cluster.awaitHealth(of: Self.hosts)
+        try await cluster.awaitEntries(at: "db-1")
+      }
+    }
+
     @Test("a rolling upgrade restarts every agent, and can switch the cluster to TCP; a member can then roll back")
     func upgrade() async throws {
       try await OperatedCluster.run { cluster in
@@ -88,11 +102,6 @@ extension DataFieldTests {
         try await cluster.awaitHealth(of: Self.hosts)
 
         guard BuiltPrograms.lastRelease != nil else { return }
-        // The table "Before a rollback" asks for these changes.
-        try cluster.configure("db-3") {
-          $0.replacing("role: server\n", with: "")
-            .replacing(/data-dir: (.+)/) { "state: \($0.1)/state\nstore-file: \($0.1)/entries" }
-        }
         try await cluster.perform("Roll back", in: "UPGRADING")
         try await cluster.awaitEntries(at: "db-3")
       }
@@ -134,7 +143,9 @@ extension DataFieldTests {
       try await cluster.shell("shoal detach agent.yaml 2>&1 | grep 'in use by another process'", on: ["db-3"])
       try await cluster.stop(Self.hosts)
       for host in Self.hosts {
-        try cluster.configure(host) { $0.replacing("expected-size: 3", with: "expected-size: 2") }
+        try cluster.configure(host) {
+          $0.replacing("expected-size: 3", with: "expected-size: 2").replacing("join-only: true\n", with: "")
+        }
       }
       try await cluster.shell("\(Self.wipe); systemctl start shoal", on: ["db-1", "db-2"])
       try await cluster.awaitHealth(of: ["db-1", "db-2"])
@@ -169,7 +180,6 @@ extension DataFieldTests {
           shoal restore --check fetched
           mkfifo unread; timeout -k 30 1 shoal backup unread && exit 1 || [ $? = 124 ]
           """, on: ["db-1"])
-        try cluster.configure("db-3") { $0 + "join-only: true\n" }
         try await cluster.perform("Restore", in: "RECOVERY")
         try await cluster.awaitEntries(at: "db-2")
         #expect(try !cluster.network.shoal("db-2", "entries", "box").text.contains("later"))
@@ -216,7 +226,7 @@ extension DataFieldTests {
           try await cluster.awaitEntries(at: "db-3")
           guard circumstances != "random names" else { return }
           #expect(try network.shoal("db-3", "status").text.contains("Start more agents."))
-          try await cluster.shell("echo 'join-only: true' >> agent.yaml; systemctl start shoal", on: lost)
+          try await cluster.shell("systemctl start shoal", on: lost)
         }
         try await cluster.awaitHealth(of: Self.hosts)
         try await cluster.stop(["db-3"], by: "KILL")
@@ -247,7 +257,7 @@ extension DataFieldTests {
 
         try await cluster.stop(["db-1", "db-2"])
         try await cluster.shell(
-          "rm ~/.local/state/shoal/state; echo 'cluster: other' >> agent.yaml", on: ["db-1", "db-2"])
+          "rm ~/.local/state/shoal/state; sed -i 's/^join-only: true/cluster: other/' agent.yaml", on: ["db-1", "db-2"])
         try await cluster.shell("systemctl start shoal", on: Self.hosts)
         try await cluster.network.until("the clusters stay apart") {
           cluster.network.living(at: "db-1") == 2 && cluster.network.log(of: "db-3").contains("different cluster name")
@@ -255,7 +265,8 @@ extension DataFieldTests {
         // The new cluster needs its three voters once.
         try await cluster.stop(["db-3"])
         try await cluster.shell(
-          "rm ~/.local/state/shoal/state; echo 'cluster: other' >> agent.yaml; systemctl start shoal", on: ["db-3"])
+          "rm ~/.local/state/shoal/state; sed -i 's/^join-only: true/cluster: other/' agent.yaml; systemctl start shoal",
+          on: ["db-3"])
         try await cluster.awaitEntries(at: "db-1")
       }
     }

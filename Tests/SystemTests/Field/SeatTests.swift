@@ -30,6 +30,22 @@ extension FieldTests {
       }
     }
 
+    @Test("a deployment that stops its old servers before most new ones run keeps a coordinator with --leave-for-good")
+    func leaveForGood() async throws {
+      try await FieldNetwork.run { network in
+        let old = ["n1", "n2", "n3"]
+        try await network.startCluster(old + ["n4"], Self.options + ["--leave-for-good"])
+        try await network.until("somebody coordinates") { coordinates(network, at: "n4") }
+        for name in old { network.signal(name, SIGTERM) }
+        for name in old { _ = try await network.ending(of: name) }
+        try await network.until("n4 coordinates alone") {
+          coordinates(network, at: "n4") && network.election(at: "n4")?.quorum?.present == ["n4"]
+        }
+        let status = try network.shoal("n4", "status")
+        #expect(status.text.contains("degraded: The quorum has 1 of 3 voters."), "\(status.text)")
+      }
+    }
+
     @Test("containers may be replaced by others with new names, one after the other")
     func replacements() async throws {
       try await FieldNetwork.run { network in

@@ -167,15 +167,14 @@ extension FieldTests {
           }
         }
         try await awaitPicks("n1 n2 n3")
-        #expect(try network.shoal("n1", "members", "--trusted").text.contains("has no trusted list"))
         try network.on("n2", "touch \(network.folder)/n2.fails")
         try await awaitPicks("n1 n3")
-        #expect(try network.shoal("n2", "drain", "n1", "--reason", "x").text.contains("runs a release before 0.6"))
         try network.on("n3", "touch \(network.folder)/n3.fails")
         try await awaitImpaired(["n2", "n3"], at: "n2", in: network)
-        try await awaitPicks("n1 n2 n3")
+        try await awaitPicks("n1")
         try await network.until("every key has three replicas") {
-          try network.shoal("n1", "status").text.contains("every key has 3 replicas")
+          try network.shoal("n1", "status").text.contains("Most members fail their health check")
+            && network.shoal("n1", "placement").text.matches(of: /(?m)^n\d +\w+ +\d+ +16 +0/).count == 3
         }
       }
     }

@@ -106,6 +106,44 @@ extension OutageFieldTests {
       }
     }
 
+    @Test(
+      "a quorum that the last release has shrunk to one voter grows again in this release, and goes back without a loss",
+      .enabled(if: BuiltPrograms.lastRelease != nil, "the last release is not built; run make upgrade"))
+    func shrunkQuorum() async throws {
+      let former = try #require(BuiltPrograms.lastRelease)
+      try await FieldNetwork.run { network in
+        func stop(_ name: String) async throws {
+          network.signal(name, SIGTERM)
+          #expect(try await network.ending(of: name) == .success)
+        }
+        func awaitWhole(with keys: [String]) async throws {
+          try await network.until("all three vote, and have \(keys)") {
+            try Self.servers.allSatisfy(network.isHealthy) && voters(at: "s1", in: network) == Self.servers
+              && keys.allSatisfy { try network.shoal("s1", "get", "s", $0).text == "1" }
+          }
+        }
+        for (number, name) in (Self.servers + ["s4"]).enumerated() {
+          try network.addMachine(name, "10.77.0.\(number + 1)")
+          try startServer(name, in: network, program: former, name == "s1" ? ["--found-alone-after", "1"] : [])
+          try await network.until("\(name) has joined") { network.living(at: name) == number + 1 }
+        }
+        try await awaitWhole(with: [])
+        for name in ["s4", "s1", "s2"] { try await stop(name) }
+        try await network.until("s3 votes alone, and takes a write") {
+          try voters(at: "s3", in: network) == ["s3"] && network.shoal("s3", "set", "s", "alone", "1").isSuccess
+        }
+        try await stop("s3")
+
+        for name in Self.servers { try startServer(name, in: network) }
+        try await awaitWhole(with: ["alone"])
+        #expect(try network.shoal("s1", "set", "s", "upgraded", "1").isSuccess)
+        for name in Self.servers { network.signal(name, SIGKILL) }
+        for name in Self.servers { _ = try await network.ending(of: name) }
+        for name in Self.servers { try startServer(name, in: network, program: former) }
+        try await awaitWhole(with: ["alone", "upgraded"])
+      }
+    }
+
     @Test("workers start from one machine image, and a deleted copy leaves no mark")
     func image() async throws {
       try await FieldNetwork.run { network in

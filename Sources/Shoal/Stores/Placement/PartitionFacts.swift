@@ -21,6 +21,8 @@ package struct PartitionFacts: Codable, Sendable {
   /// Number of files with entries that this member has set aside.
   package var setAsideFiles = 0
   package var hasMap = true
+  /// True while the coordinator cannot put a partition map in force. Releases before 0.7 do not tell.
+  package var isMapStalled: Bool?
   /// Whether a partition lacks a replica, or could lose its entries if one more member failed.
   package var isAtRisk = false
   package var usedBytes = 0
@@ -41,9 +43,22 @@ extension ClusterHealthInputs {
     if keys.byteLimit > 0 { layers.storeMargin = keys.copies - 1 }
   }
 
+  private func stalledMap(hasStores: Bool) -> ClusterHealth.Finding {
+    let needed = (quorum?.missing ?? []) + (quorum?.withoutPlacement ?? [])
+    let names = needed.isEmpty ? "the former voters" : Self.list(needed)
+    let step = "Start \(names) with --copies and the former disks. If that is impossible, run \"shoal recover\"."
+    return .init(
+      level: hasStores ? .failing : .degraded,
+      cause: "The coordinator cannot change the partition map, because too few voters that have it answer.",
+      effect: hasStores ? "Stores are unavailable." : "Partitions get no new owners.",
+      remedy: step + (needed.isEmpty ? " If all run, read the coordinator's log." : ""))
+  }
+
   private func findings(about keys: PartitionFacts) -> [ClusterHealth.Finding] {
     typealias Finding = ClusterHealth.Finding
+    let stall = keys.isMapStalled == true && hasCoordinator ? [stalledMap(hasStores: keys.byteLimit > 0)] : []
     guard keys.hasMap else {
+      if !stall.isEmpty, quorum != nil { return stall }
       return [
         Finding(
           level: keys.byteLimit > 0 ? .failing : .degraded, cause: "Partitions are not assigned to members yet.",
@@ -53,7 +68,7 @@ extension ClusterHealthInputs {
         )
       ]
     }
-    var findings: [Finding] = []
+    var findings = stall
     if keys.lost > 0 {
       let names = keys.formerHolders.isEmpty ? "the members that had them" : Self.list(keys.formerHolders)
       let step =
@@ -99,9 +114,9 @@ extension ClusterHealthInputs {
       findings.append(
         Finding(
           level: .degraded, cause: "\(keys.incomplete) of \(keys.partitions) partitions are under-replicated.",
-          effect: hasCoordinator
+          effect: hasCoordinator && stall.isEmpty
             ? "They are being replicated, or wait 30 s for members that are down; do not stop a running member now."
-            : "Replication resumes when there is a coordinator.",
+            : "Replication resumes when there is a coordinator\(stall.isEmpty ? "" : " that can change the map").",
           remedy: "If their number does not fall, run \"shoal placement\"."))
     }
     let percentage = keys.byteLimit == 0 ? 0 : keys.usedBytes * 100 / keys.byteLimit

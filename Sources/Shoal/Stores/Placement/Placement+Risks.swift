@@ -78,6 +78,7 @@ extension Placement {
     let map = map
     var facts = PartitionFacts(partitions: map.partitions.count, copies: map.copies)
     facts.hasMap = map.version.epoch > 0
+    facts.isMapStalled = board.isStalled ? true : nil
     facts.wantedCopies = stores?.configuration.copies ?? 1
     var awaitedIDs: Set<NodeID> = []
     for partition in map.partitions {

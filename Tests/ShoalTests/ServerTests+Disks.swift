@@ -1,0 +1,85 @@
+import Shoal
+import ShoalTesting
+import Testing
+
+/// What servers say and do when disks are lost. The histories check the promises; these tests check the remedies.
+extension ServerTests {
+  /// Crashes node-1 and node-2, and starts node-1 with an empty disk.
+  private static func loseDiskBesideCrash(in cluster: TestCluster) async throws {
+    try await cluster[0].store("s", of: Int.self).set("k", 1)
+    for number in 1...2 { await cluster.crash(number) }
+    try await cluster.restart(1, keepingDisk: false)
+    try await cluster.run(for: .seconds(20))
+  }
+
+  @Test(
+    "a voter with an empty disk makes up no majority, also after a restart, until the absent one is back",
+    arguments: [Quorum.expectedSize(3), .voters(Set(servers))])
+  func blankVoter(quorum: Quorum) async throws {
+    try await TestCluster.run(members: 3) {
+      $0.coordination.quorum = quorum
+      $0.placement?.copies = 3
+    } test: { cluster in
+      try await Self.loseDiskBesideCrash(in: cluster)
+      try await cluster.restart(1)
+      try await cluster.run(for: .seconds(20))
+      for mesh in cluster.members {
+        #expect(mesh.coordinator == nil && mesh.health.level == .failing)
+        #expect(mesh.health.summary.hasPrefix("Quorum lost. 1 of 3 voters is down: node-2. node-1 has started with"))
+      }
+      try await cluster.restart(2)
+      try await cluster.settle()
+      #expect(try await cluster[1].store("s", of: Int.self).get("k")?.value == 1 && cluster[1].health.level == .well)
+    }
+  }
+
+  @Test("an operator can go on with a voter that has lost its disk, and is told of a possible loss")
+  func recoverBlankVoter() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await Self.loseDiskBesideCrash(in: cluster)
+      try await cluster[1].acceptDataLoss()
+      try await cluster.settle()
+      #expect(try await cluster[1].store("s", of: Int.self).get("k")?.value == 1)
+      #expect(cluster[0].health.findings.contains { $0.cause.contains("partitions have restarted") })
+    }
+  }
+
+  @Test("voters without state files vote again after a restart, although another voter is down")
+  func withoutStateFiles() async throws {
+    try await withCluster(3) {
+      $0.coordination.quorum = .expectedSize(3)
+    } test: { cluster in
+      for number in 1...2 { await cluster.crash(number) }
+      try await cluster.run(for: .seconds(10))
+      try await cluster.restart(1, keepingDisk: false)
+      try await cluster.wait { cluster[1].coordinator != nil }
+    }
+  }
+
+  @Test("no other voter is safe to restart until a coordinator has accepted the vote of an empty disk")
+  func safeBesideBlankVoter() async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      try await cluster.restart(2, keepingDisk: false)
+      try await cluster.run(for: .seconds(1))
+      let risk = await cluster[0].restartRisk(of: cluster[1].myself)
+      #expect(risk?.contains("node-2 has just started with an empty disk") == true)
+      #expect(cluster[0].health.level == .degraded)
+      try await cluster.wait(within: .seconds(5)) { await cluster[0].restartRisk(of: cluster[1].myself) == nil }
+    }
+  }
+
+  @Test("the second of three drained servers keeps its replicas, and says that no member can take them")
+  func secondDrain() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      for number in 1...2 {
+        try await cluster[number].drain()
+        try await cluster.run(for: .seconds(10))
+      }
+      let handovers = (1...2).map { cluster[0].handover(of: cluster[$0].myself) }
+      #expect(handovers.map(\.partitions) == [0, 16] && !handovers.contains(where: \.isPending))
+      #expect(cluster[0].placement.map.copies == 2)
+    }
+  }
+}
