@@ -223,6 +223,8 @@ package.targets += [
   library("TestSupport", in: "Tests/Support"),
   library("MeshTestSupport", ["Shoal"], logging, in: "Tests/Support"),
   library("RaftCampaign", ["Shoal", "ShoalCore", "ShoalRaft", "ShoalSimulator"], in: "Tests/Support"),
+  library("Histories", ["Shoal", "ShoalCore", "ShoalRecipes", "ShoalStore", "ShoalTesting"], in: "Tests/Support"),
+  program("HistorySearch", ["Histories"], path: "Tests/Support/HistorySearch"),
   library("ReplicaModeling", ["ShoalCore", "ShoalStore"], in: "Tests/Support"),
   program(
     "AllocationProbe", ["AllocationCounter", "EngineWorkload", "ShoalCore"], path: "Tests/Support/AllocationProbe"),
@@ -238,8 +240,11 @@ package.targets += [
     ["MeshTestSupport"], nio, products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),
   tests(
     "ShoalTestingTests",
-    ["CHeap", "ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft", "ShoalRecipes"],
-    logging, nioCore),
+    [
+      "CHeap", "Histories", "ShoalTesting", "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCore", "ShoalRaft",
+      "ShoalRecipes",
+    ],
+    logging, nioCore, exclude: ["Campaign/found-histories.txt"]),
   tests(
     "ShoalActorsTests", ["MeshTestSupport", "ShoalActors", "Shoal", "ShoalTesting"], nio, logging, testTracing,
     testMetrics),

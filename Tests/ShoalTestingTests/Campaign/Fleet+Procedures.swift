@@ -1,7 +1,8 @@
 import Shoal
 import ShoalTesting
 
-/// What happens to a fleet: its operator's procedures, and faults. Each begins in a healthy cluster.
+/// What happens to a fleet: its operator's procedures, and faults. Each begins in a healthy cluster. Single steps,
+/// such as a drain or a lost disk, are left to `HistoryTests`.
 extension Fleet {
   enum Procedure: CaseIterable {
     case rollingRestart
@@ -11,12 +12,10 @@ extension Fleet {
     case addWorkers
     case replaceWorkers
     case crashServers
-    case loseDisk
     case replaceServer
     case shutDown
     case firewall
     case growBehindFirewall
-    case drain
   }
 
   /// Starts the first servers. Workers may join before most of them.
@@ -58,11 +57,6 @@ extension Fleet {
     case .crashServers:
       await crash(Array(shuffled(servers).prefix(draw(1...3))))
       try await pause(upTo: 40)
-    case .loseDisk:
-      let server = pick(servers)
-      await crash([server])
-      try await pause(upTo: 30)
-      try await start([server], keepingDisk: false)
     case .replaceServer: try await replace(pick(servers))
     case .shutDown: try await shutDown()
     case .firewall:
@@ -74,11 +68,6 @@ extension Fleet {
       var new: [Int] = []
       for _ in 0..<3 { new.append(try await add(Machine(joinsOnly: true))) }
       try await separate(new, from: running) { try await start(new) }
-    case .drain:
-      let mesh = cluster[pick(servers)]
-      try await mesh.drain()
-      try await pause(upTo: 15)
-      try await mesh.undrain()
     }
   }
 

@@ -10,7 +10,10 @@ import Testing
   @Test(
     "health, its margin and its remedies, safe restarts and readiness are true, votes stay with the servers, and remedies do no harm",
     arguments: randomSeeds("SHOAL_SERVER_SEEDS", count: 16))
-  func guarantees(seed: UInt64) async {
+  func guarantees(seed: UInt64) async { await play(seed: seed) }
+
+  /// - Parameter fixed: three procedures that replace the drawn ones, so that a found failure outlasts new procedures.
+  private func play(seed: UInt64, fixed: [Fleet.Procedure]? = nil) async {
     let played = Mutex<[Fleet.Procedure]>([])
     do {
       try await TestCluster.run(members: 1, seed: seed, timeLimit: .seconds(3_600), configure: Self.quiet) { cluster in
@@ -19,8 +22,9 @@ import Testing
         let watch = cluster.task { try await Self.watchCoordinators(of: cluster) }
         try await fleet.begin()
         try await judge.judge()
-        for _ in 0..<3 {
-          let procedure = fleet.pick(Fleet.Procedure.allCases)
+        for turn in 0..<3 {
+          let drawn = fleet.pick(Fleet.Procedure.allCases)
+          let procedure = fixed?[turn] ?? drawn
           played.withLock { $0.append(procedure) }
           try await fleet.play(procedure)
           try await judge.judge()
@@ -38,7 +42,9 @@ import Testing
   @Test(
     "a new coordinator that loses packets does not take the first member to report for the only one",
     .enabled(if: isOptimised))
-  func found() async { await guarantees(seed: 90_496) }
+  func found() async {
+    await play(seed: 90_496, fixed: [.rollingChangeOfCopies, .rollingRestart, .crashServers])
+  }
 
   private static let quiet: @Sendable (inout MeshConfiguration) -> Void = {
     ($0.placement, $0.stateFile, $0.coordination.isEligible) = (nil, nil, false)
