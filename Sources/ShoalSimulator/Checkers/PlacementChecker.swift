@@ -125,9 +125,14 @@ extension World {
     for name in admitted where placement(at: name) != map {
       violations.append(violation(name, "it has another map than \(first)"))
     }
-    let takers = Set(
-      members(at: first).filter { $0.status.isLiving && $0.placementWeight > 0 }.map(\.id))
-    let living = Set(members(at: first).filter(\.status.isLiving).map(\.id))
+    let present = members(at: first).filter(\.status.isLiving)
+    let living = Set(present.map(\.id))
+    var takers = Set(present.filter { $0.placementWeight > 0 }.map(\.id))
+    // With several voters, a drained member must have the second replicas if only one other member is left.
+    let isQuorumShared = withComponent(PlacementComponent.self, at: first) { $1.seats?.isShared == true } ?? false
+    if isQuorumShared, configuration.hasStores, configuration.copies > 1, let reserve = map.reserve(among: present) {
+      takers.insert(reserve.id)
+    }
     guard !takers.isEmpty else { return violations }
     for (number, partition) in map.partitions.enumerated() {
       // A partition without enough copies may wait for the return of a member that has its entries on disk.
