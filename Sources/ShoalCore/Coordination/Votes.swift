@@ -8,8 +8,8 @@
 ///
 /// - The member learns a list of voters without its name, so it inherits no vote.
 /// - Another member asks it to vote in the cluster's first election, before which no vote was given.
-/// - It wins or renews a lease that a majority has granted. It abstains for one lease after its start, so that majority has
-///   voted since then.
+/// - It wins or renews a lease that a majority has granted. It abstains for one lease after its start, so that majority
+///   has voted since then.
 struct Votes {
   /// This member's own vote, with the latest list of voters.
   private(set) var own: VoteState

@@ -84,7 +84,7 @@ public struct SeatHolders: Sendable, Hashable {
   /// The hashes of the names of all members with a vote, living or not.
   package let names: [UInt64]
 
-  /// Whether a decision needs several voters. Stores then acknowledge no write that only one replica has.
+  /// Whether a decision needs several voters. Drains and leaves then do not reduce stores to one replica.
   package var isShared: Bool { majority > 1 }
 
   package init(living: [NodeID], majority: Int, names: [UInt64]) {

@@ -145,7 +145,7 @@ final class Machines: @unchecked Sendable {
     return times.count == servers.count ? times.max() : nil
   }
 
-  /// Evicts a member at the first other one that runs, on the near side if possible.
+  /// Evicts a member by a command to another running member, on the near side if possible.
   private func evict(_ index: Int) {
     let others = running.filter { site.machines[$0].name != site.machines[index].name }
     guard let mesh = (others.first { !site.machines[$0].isFar } ?? others.first).flatMap(ledger.mesh),
