@@ -141,10 +141,10 @@ struct PlacementCoordinator {
     let undecided = countUndecided(silent, at: now)
     // The last member that takes partitions does not acknowledge writes alone while another one can keep a replica. With
     // a quorum of one, it still waits until the others have left: the quorum may go with them.
-    let hasSecond = keepsTwo && !isOnlyStoreMember(among: peers, members, in: context)
-    let awaitsLeave = latest.copies > 1 && staying.count < nodes.count
     let takers = nodes.count { $0.weight > 0 }
-    let isLastPair = hasSecond && takers + undecided == 1 || awaitsLeave && takers == 1
+    let awaitsSecond = keepsTwo && takers + undecided == 1 && !isOnlyStoreMember(among: peers, members, in: context)
+    let awaitsLeave = latest.copies > 1 && takers == 1 && staying.count < nodes.count
+    let fewestCopies = awaitsSecond || awaitsLeave ? StoreSettings.leastCopies : 0
     let bound = next.groups(sharedHome: configuration.home).compactMap {
       $0.home?.isBound == true ? $0.home?.region : nil
     }
@@ -153,7 +153,7 @@ struct PlacementCoordinator {
     }
     let absentRegions = absences.absentRegions(empty: empty, at: now)
     var planner = PlacementPlanner(
-      nodes: nodes, undecided: max(undecided, isLastPair ? 2 - takers : 0), copies: configuration.copies,
+      nodes: nodes, undecided: undecided, copies: configuration.copies, fewestCopies: fewestCopies,
       movesPerTarget: configuration.hasData ? configuration.movesPerMember : .max,
       awaitsData: configuration.hasData, leastHolders: configuration.hasStores ? StoreSettings.leastCopies : 0,
       isAwaited: { [absences] id, isAlone in isAlone ? standing(id) != .lost : absences.keepsClaim(id, at: now) },

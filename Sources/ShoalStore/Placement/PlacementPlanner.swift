@@ -63,17 +63,20 @@ package struct PlacementPlanner {
   private(set) var owned: [Int] = []
   private var incoming: [Int] = []
 
-  /// - Parameter undecided: how many further living members may soon take partitions. They count when the number of
-  ///   copies is limited to the number of members.
+  /// - Parameters:
+  ///   - undecided: how many further living members may soon take partitions. They count when the number of copies is
+  ///     limited to the number of members.
+  ///   - fewestCopies: the number of copies that a lack of members does not reduce. Writes then wait for more members.
   package init(
-    nodes: [Node], undecided: Int = 0, copies: Int, movesPerTarget: Int, awaitsData: Bool = false,
-    leastHolders: Int = 0,
+    nodes: [Node], undecided: Int = 0, copies: Int, fewestCopies: Int = 0, movesPerTarget: Int,
+    awaitsData: Bool = false, leastHolders: Int = 0,
     isAwaited: @escaping (NodeID, Bool) -> Bool = { _, _ in false },
     mayTake: @escaping (Int, NodeID) -> Bool = { _, _ in true }
   ) {
     self.nodes = nodes
     places = Dictionary(nodes.enumerated().map { ($1.id, $0) }, uniquingKeysWith: { first, _ in first })
-    self.copies = min(copies, nodes.count { $0.weight > 0 } + undecided)
+    let takers = nodes.count { $0.weight > 0 } + undecided
+    self.copies = min(copies, max(takers, fewestCopies))
     self.movesPerTarget = movesPerTarget
     self.awaitsData = awaitsData
     self.leastHolders = leastHolders

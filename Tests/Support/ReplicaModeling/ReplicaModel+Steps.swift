@@ -180,7 +180,7 @@ extension ReplicaModel {
       return PlacementPlanner.Node(id: Self.ids[member], weight: isLeaving ? 0 : 1, isLeaving: isLeaving)
     }
     var planner = PlacementPlanner(
-      nodes: nodes, undecided: nodes.count { $0.weight > 0 } == 1 ? 1 : 0, copies: 3, movesPerTarget: 8,
+      nodes: nodes, copies: 3, fewestCopies: nodes.count { $0.weight > 0 } == 1 ? 2 : 0, movesPerTarget: 8,
       awaitsData: true,
       leastHolders: 2, isAwaited: { id, isAlone in isAlone && standing(id) != .lost })
     partition = planner.plan([partition])[0]
