@@ -95,14 +95,33 @@ enum AdminRoutes {
   /// Reads the key at the end of a path.
   static func key(of request: Request, in context: BasicRequestContext) throws -> String {
     let parts = context.parameters.getCatchAll()
-    let path = request.uri.path
-    // The router skips empty parts, which would make different keys equal. A key of one part may end with one slash.
-    let endings = parts.count == 1 ? ["//", "//\(parts[0])", "//\(parts[0])/"] : ["/"]
-    let hasEmptyPart = endings.contains(where: path.hasSuffix) || parts.count != 1 && path.contains("//")
-    guard !hasEmptyPart else {
-      throw AdminFailure(.invalid, "The path has an empty part; write a key's first, last or doubled slash as %2F.")
-    }
+    guard parts.count == 1 || !request.uri.path.hasSuffix("/") else { throw emptyPart }
     return try decoded(parts.count == 1 ? String(parts[0]) : parts.joined(separator: "/"))
+  }
+
+  /// Refuses a path with a doubled slash beside a name or key. The router skips empty parts, so `locks//app` would act
+  /// on the lock `app` instead of `/app`. A store's name has no slash, so it cannot be mistaken.
+  static func refuseEmptyParts(in path: String, of route: String) throws {
+    let slash = UInt8(ascii: "/")
+    guard zip(path.utf8, path.utf8.dropFirst()).contains(where: { $0 == slash && $1 == slash }) else { return }
+    let pattern = route.split(separator: "/")
+    func isName(at index: Int) -> Bool {
+      // A key has all remaining parts.
+      let part = pattern[min(index, pattern.count - 1)]
+      return part.hasPrefix("{") && part != "{store}"
+    }
+    var next = 0
+    for part in path.utf8.split(separator: slash, omittingEmptySubsequences: false).dropLast() {
+      if !part.isEmpty {
+        next += 1
+      } else if next > 0, isName(at: next - 1) || isName(at: next) {
+        throw emptyPart
+      }
+    }
+  }
+
+  private static var emptyPart: AdminFailure {
+    AdminFailure(.invalid, "The path has an empty part; write a key's first, last or doubled slash as %2F.")
   }
 
   static func name(in context: BasicRequestContext) throws -> String { try text("name", in: context) }

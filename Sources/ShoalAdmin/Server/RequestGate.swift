@@ -53,6 +53,7 @@ struct RequestGate: RouterMiddleware {
       forwardedHost: request.headers[Self.forwardedHost],
       authorization: request.headers[.authorization])
     if let refusal = makeGuard().refusal(for: facts) { throw AdminFailure(refusal) }
+    try AdminRoutes.refuseEmptyParts(in: request.uri.path, of: route)
     let connection = ClientConnection.current
     let length = Self.length(of: request)
     let isArriving = length > 0 && operation.rule.budget == .ordinary && connection?.bodyLength == nil

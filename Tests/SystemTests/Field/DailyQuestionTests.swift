@@ -61,6 +61,10 @@ extension FieldTests {
         [ "$(shoal stores --json | jq -c .stores)" = '[{"bytes":16,"entries":2,"name":"settings"}]' ]
         for topic in orders mail gone; do ask topics/$topic/publications -d 1; done
         ask topics/gone -X DELETE
+        for path in topics//mail topics/mail// topics/mail//consumers/c locks//app jobs/s//1; do
+          [ "$(status $path -X DELETE)" = 400 ]
+        done
+        for path in /topics/mail topics/mail/; do [ "$(status $path)" = 200 ]; done
         [ "$(shoal topics | paste -s -d ' ')" = "mail orders" ]
         """#)
     }
