@@ -1,11 +1,15 @@
 import Dispatch
 import NIOCore
+import Synchronization
 
 /// The event loop of one process of a test cluster.
 final class VirtualTimeEventLoop: EventLoop {
   let scheduler: VirtualTimeScheduler
   /// The number by which the scheduler knows this process.
   let process: Int
+  private let lastCallbackID = Atomic<UInt64>(0)
+  /// The timers of the callbacks that have neither run nor been cancelled.
+  private let callbacks = Mutex<[UInt64: VirtualTimeScheduler.Timer]>([:])
 
   init(_ scheduler: VirtualTimeScheduler) { (self.scheduler, process) = (scheduler, scheduler.addProcess()) }
 
@@ -28,6 +32,27 @@ final class VirtualTimeEventLoop: EventLoop {
   @discardableResult
   func scheduleTask<Value>(in delay: TimeAmount, _ task: @escaping @Sendable () throws -> Value) -> Scheduled<Value> {
     scheduleTask(deadline: now + delay, task)
+  }
+
+  /// Replaces SwiftNIO's default, whose promises would take a tenth of a test cluster's time.
+  @discardableResult
+  func scheduleCallback(
+    at deadline: NIODeadline, handler: some NIOScheduledCallbackHandler & Sendable
+  ) -> NIOScheduledCallback {
+    let id = lastCallbackID.add(1, ordering: .relaxed).newValue
+    let timer = VirtualTimeScheduler.Timer { [self] isDue in
+      callbacks.withLock { $0[id] = nil }
+      guard isDue else { return handler.didCancelScheduledCallback(eventLoop: self) }
+      handler.handleScheduledCallback(eventLoop: self)
+    }
+    callbacks.withLock { $0[id] = timer }
+    scheduler.set(timer, to: deadline.uptimeNanoseconds, for: process)
+    return NIOScheduledCallback(self, id: id)
+  }
+
+  func cancelScheduledCallback(_ callback: NIOScheduledCallback) {
+    guard let id = callback.customCallbackID else { return }
+    callbacks.withLock { $0[id] }?.end(isDue: false)
   }
 
   /// Replaces SwiftNIO's default, which counts from the system's clock.
