@@ -83,7 +83,7 @@ struct FaultGenerator {
     case .spikes: .spikes(links(), percent: 1 + random.below(30), by: .milliseconds(50 << random.below(6)))
     case .corruption: .corruption(links(), percent: 1 + random.below(30))
     case .truncation: .truncation(links(), percent: 1 + random.below(30))
-    case .sizeLimit: .sizeLimit(links(), bytes: 150 + random.below(1_200))
+    case .sizeLimit: .sizeLimit(links(), bytes: packetSizeLimit())
     case .replay:
       .replay(
         .all, percent: 1 + random.below(30), within: .milliseconds(100 << random.below(11)),
@@ -98,6 +98,13 @@ struct FaultGenerator {
     case .halfOpenStreams: .halfOpenStreams(links())
     case .stallStreams: .stallStreams(links())
     }
+  }
+
+  /// Picks a limit of 150 to 1,350 bytes. Half are below 225, because most packets are short and would pass a higher one.
+  private mutating func packetSizeLimit() -> Int {
+    let range = 1_200
+    let drawn = random.below(range)
+    return 150 + drawn * drawn / range * drawn / range * drawn / range
   }
 
   /// Picks a few nodes and the build (version of Shoal) that they get. Seed nodes never get an incompatible build,
