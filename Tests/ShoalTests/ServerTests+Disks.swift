@@ -25,7 +25,7 @@ extension ServerTests {
       try await cluster.run(for: .seconds(20))
       for mesh in cluster.members {
         #expect(mesh.coordinator == nil && mesh.health.level == .failing)
-        #expect(mesh.health.summary.hasPrefix("Quorum lost. 1 of 3 voters is down: node-2. node-1 has started with"))
+        #expect(mesh.health.summary.hasPrefix("Quorum lost. 1 of 3 voters is down: node-2. node-1 has an empty"))
       }
       try await cluster.restart(2)
       try await cluster.settle()
@@ -41,6 +41,52 @@ extension ServerTests {
       try await cluster.settle()
       #expect(try await cluster[1].store("s", of: Int.self).get("k")?.value == 1)
       #expect(cluster[0].health.findings.contains { $0.cause.contains("partitions have restarted") })
+    }
+  }
+
+  @Test("a disk that was replaced makes up no majority with a voter that has restarted since, and gets its vote back")
+  func replacedDisk() async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      await cluster.crash(2)
+      let namesake = try await cluster.addMember { $0.name = "node-2" }
+      try await cluster.run(for: .seconds(10))
+      #expect(namesake.health.level == .well)
+      await cluster.crash(1)
+      cluster.partition([0, 3], from: [1, 2])
+      for number in 1...2 { try await cluster.restart(number) { $0.seeds = Self.seeds(0..<3) } }
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster[0].isCoordinator && cluster[1].coordinator == nil)
+      #expect(cluster[1].health.summary.hasPrefix("Quorum lost. 1 of 3 voters is down: node-0."))
+      await cluster.crash(3)
+      cluster.heal()
+      try await cluster.wait { (0..<3).allSatisfy { cluster[$0].health.level == .well } }
+    }
+  }
+
+  @Test(
+    "a disk that was replaced makes up no majority with a new voter that has not voted yet", arguments: [false, true])
+  func replacedDiskBesideNewVoter(missesRequests: Bool) async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      await cluster.crash(2)
+      try await cluster.addMember { $0.name = "node-2" }
+      try await cluster.run(for: .seconds(10))
+      await cluster.leave(1)
+      try await cluster.run(for: .seconds(5))
+      let added = try await cluster.addMember { $0.seeds = Self.seeds([3]) }
+      if missesRequests { cluster.cut(from: 0, to: 4) }
+      try await cluster.wait { Self.voters(at: added).contains(added.myself.name) }
+      cluster.partition([0, 3], from: [2, 4])
+      try await cluster.run(for: .seconds(20))
+      try await cluster.restart(2) { $0.seeds = Self.seeds([4]) }
+      try await cluster.run(for: .seconds(30))
+      #expect(cluster[0].isCoordinator && added.coordinator == nil)
+      await cluster.crash(3)
+      cluster.heal()
+      try await cluster.wait { cluster.members.allSatisfy { $0.health.level == .well } }
     }
   }
 
@@ -64,7 +110,7 @@ extension ServerTests {
       try await cluster.restart(2, keepingDisk: false)
       try await cluster.run(for: .seconds(1))
       let risk = await cluster[0].restartRisk(of: cluster[1].myself)
-      #expect(risk?.contains("node-2 has just started with an empty disk") == true)
+      #expect(risk?.contains("node-2 has an empty disk") == true)
       #expect(cluster[0].health.level == .degraded)
       try await cluster.wait(within: .seconds(5)) { await cluster[0].restartRisk(of: cluster[1].myself) == nil }
     }

@@ -184,6 +184,32 @@ extension ServerTests {
     }
   }
 
+  @Test(
+    "servers that leave for good behind a network partition give neither side a second coordinator",
+    arguments: [[0], [0, 1], [1, 2]], [false, true])
+  func leavesBehindCut(leavers: [Int], isCutFirst: Bool) async throws {
+    try await TestCluster.run(members: 3, configure: Self.disposable) { cluster in
+      let watcher = cluster.task {
+        while cluster.members.count(where: \.isCoordinator) < 2 {
+          try await cluster.clock.sleep(for: .milliseconds(50))
+        }
+        Issue.record("two members coordinate")
+      }
+      defer { watcher.cancel() }
+      let others = (0..<3).filter { !leavers.contains($0) }
+      if isCutFirst { cluster.partition(leavers, from: others) }
+      let first = cluster.task { await cluster.leave(leavers[0]) }
+      try await cluster.run(for: .milliseconds(5))
+      if !isCutFirst { cluster.partition(leavers, from: others) }
+      try await first.value
+      try await cluster.run(for: .seconds(60))
+      cluster.heal()
+      try await cluster.addMember { $0.seeds = Self.seeds(0..<3) }
+      let names = Self.servers.filter { $0 != "node-\(leavers[0])" } + ["node-3"]
+      try await cluster.wait { cluster.isSettled && Self.voters(at: cluster[3]) == names }
+    }
+  }
+
   @Test("with acceptsAnySpare, members without state files take the votes of dead servers", arguments: [false, true])
   func anySpare(isAccepted: Bool) async throws {
     try await TestCluster.run(members: 3) {

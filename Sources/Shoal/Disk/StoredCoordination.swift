@@ -28,6 +28,8 @@ struct StoredCoordination: Codable {
   var voters: [String]?
   /// True while the file may lack votes that were given under its name. Releases before 0.7 ignore and drop it.
   var blank: Bool?
+  /// The state files that have been given votes; nil if none. Releases before 0.7 ignore and drop it.
+  var voteOwners: [VoteOwners.Entry]?
 
   /// Largest readable state file, in bytes. A longer file counts as damaged.
   static let byteLimit = 1_048_576
@@ -70,6 +72,7 @@ struct StoredCoordination: Codable {
     (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
     (storesEpoch, voters) = (memory.storesEpoch, memory.voterNames.isEmpty ? nil : memory.voterNames)
     blank = memory.isBlank ? true : nil
+    voteOwners = memory.owners.entries.isEmpty ? nil : memory.owners.entries
     history = memory.history.map { past in
       Entry(
         epoch: past.reign.epoch, coordinator: past.reign.coordinator.description, name: past.reign.name,
@@ -86,6 +89,8 @@ struct StoredCoordination: Codable {
     memory.followedEpoch = followedEpoch
     memory.hasQuorum = quorum != 0
     memory.isBlank = blank ?? false
+    guard voteOwners?.count ?? 0 <= Quorum.seatLimit else { return nil }
+    memory.owners = VoteOwners(voteOwners ?? [])
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))
     (memory.cluster, memory.origin) = (clusterUID.flatMap { ClusterUID($0) }, origin.flatMap { UInt64($0, radix: 16) })
     // Earlier releases keep no origin. Their oldest entry is the same in a file and its copies.

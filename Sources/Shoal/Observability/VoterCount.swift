@@ -12,7 +12,7 @@ package struct VoterCount: Sendable {
   package var missing: [String]
   /// The number of votes among `missing` that have no voter, and wait for a server.
   var vacancies = 0
-  /// Present voters that have lost their state files, and have not been accepted by a coordinator since.
+  /// Present voters that are new or have lost their state files, and have not been accepted by a coordinator since.
   package var blank: [String] = []
   /// Present voters that run without placement, in a cluster that has it. They keep no partition map.
   package var withoutPlacement: [String] = []
@@ -30,7 +30,7 @@ package struct VoterCount: Sendable {
 
   /// Whether the present voters can elect a coordinator.
   package var canElect: Bool {
-    Turnout(voters: size - vacancies, majority: majority, present: present, blank: blank.count).mayDecide
+    Turnout(voters: size, majority: majority, present: present, blank: blank.count).mayDecide
   }
 
   /// Whether the present voters can change the partition map.
@@ -60,7 +60,11 @@ package struct VoterCount: Sendable {
     }
     return blank.isEmpty
       ? "the quorum has only \(size) of \(wantedSize) voters"
-      : "\(Self.sentence(blank, "has", "have")) just started with an empty disk"
+      : blankness
+  }
+
+  private var blankness: String {
+    Self.sentence(blank, "has an empty disk or a new vote", "have empty disks or new votes")
   }
 
   private static func sentence(_ names: [String], _ singular: String, _ plural: String) -> String {
@@ -94,12 +98,14 @@ extension VoterCount {
   private func lostQuorum(hasStores: Bool, doubt: String?) -> Finding {
     let needed = present < majority ? majority - present : 1
     let remedy =
-      missing.count == 1
-      ? "Start \(blank.isEmpty ? "it" : missing[0]). If it is gone for good, run \"shoal recover\"."
-      : "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)"
-    let loss =
-      blank.isEmpty
-      ? "" : " \(Self.sentence(blank, "has", "have")) started with an empty disk, and cannot make up the majority."
+      if missing.count == vacancies {
+        "If the former disks are gone for good, run \"shoal recover\"."
+      } else if missing.count == 1 {
+        "Start \(blank.isEmpty ? "it" : missing[0]). If it is gone for good, run \"shoal recover\"."
+      } else {
+        "Start \(needed == 1 ? "one" : "\(needed)") of them. \(Self.recoveryHint)"
+      }
+    let loss = blank.isEmpty ? "" : " \(blankness), and cannot make up the majority."
     return Finding(
       level: .failing, cause: "Quorum lost. \(absence)\(loss)",
       effect: hasStores ? "There is no coordinator, and stores are unavailable." : "There is no coordinator.",
@@ -141,8 +147,7 @@ extension VoterCount {
     guard !blank.isEmpty else { return nil }
     return Finding(
       level: .degraded,
-      cause:
-        "The \(blank.count == 1 ? "voter" : "voters") \(Self.sentence(blank, "has", "have")) started with an empty disk.",
+      cause: "The \(blank.count == 1 ? "voter" : "voters") \(blankness).",
       effect: "Such a vote counts only once a coordinator has accepted it.",
       remedy: "That takes a few seconds. Stop no other voter until then.")
   }

@@ -25,7 +25,7 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
   package var rollbackFile: String?
   /// The voters that are absent, if they leave no majority.
   package var lostVoters: [String]?
-  /// The present voters that have started with empty disks, if the quorum is lost.
+  /// The present voters with empty disks or new votes, if the quorum is lost.
   package var blankVoters: [String]?
   /// True when the agent has restarted, remembers a quorum, and finds no other member.
   package var alone: Bool?
@@ -66,7 +66,8 @@ package struct RecoveryReport: Codable, Sendable, Hashable {
       ]
       if let blankVoters {
         lines.append(
-          "  The vote of \(blankVoters.joined(separator: ", ")) does not count yet, because of an empty disk.")
+          "  The vote of \(blankVoters.joined(separator: ", ")) does not count yet, because it is new or its disk was empty."
+        )
       }
     }
     if !awaitedVoters.isEmpty {

@@ -1661,7 +1661,7 @@ components:
         setAsideElsewhere: {type: array, items: {type: string}, description: The other members that have some.}
         rollbackFile: {type: string}
         lostVoters: {type: array, items: {type: string}, description: "The absent voters, if they leave no majority."}
-        blankVoters: {type: array, items: {type: string}, description: "The present voters that have started with empty disks, if the quorum is lost."}
+        blankVoters: {type: array, items: {type: string}, description: "The present voters with empty disks or new votes, if the quorum is lost."}
         alone: {type: boolean, description: "True if the agent has restarted, remembers a quorum, and finds no other member."}
         placedAt: {type: string, description: "An agent to ask about partitions, if this one has no placement."}
     Grant:

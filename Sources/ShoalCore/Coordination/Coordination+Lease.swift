@@ -36,8 +36,9 @@ extension Coordination {
     let (list, _) = votersToClaim(in: context)
     guard let list else { return false }
     let living = list.livingRecords(in: context)
-    let blank = living.count { $0.condition.hasBlankVote }
-    return Turnout(voters: list.names.count, majority: list.majority, present: living.count, blank: blank).mayDecide
+    // A voter that has missed the end of its transfer learns of it from the next request.
+    let blank = living.count { $0.condition.hasBlankVote && votes.owners[$0.nameHash]?.origin != $0.origin }
+    return list.turnout(present: living.count, blank: blank).mayDecide
   }
 
   /// Returns the list of voters that this member would ask for a lease, and whether it is the first list that the
@@ -52,7 +53,8 @@ extension Coordination {
     let (seats, isFirst) = votersToClaim(in: context)
     guard let seats, context.now >= attempt.notBefore else { return }
     var lease = CoordinatorLease(
-      epoch: epoch, reason: reason, seats: seats, isFirst: isFirst, leaseTime: context.settings.leaseTime,
+      epoch: epoch, reason: reason, seats: seats, owners: votes.owners, isFirst: isFirst,
+      leaseTime: context.settings.leaseTime,
       now: context.now)
     lease.nextRound = context.now
     role.campaign(for: lease)
@@ -60,7 +62,7 @@ extension Coordination {
     context.counters.leaseAttempts += 1
     let request = lease.request
     if verdict(on: request, by: context.members.me.id, in: context) == .granted,
-      votes.grant(request, to: context.members.me.id, now: context.now)
+      votes.grant(request, to: context.members.me.id, as: context.members.me, now: context.now)
     {
       writes.holdLease()
       remember(in: &context)
@@ -103,11 +105,16 @@ extension Coordination {
   private mutating func askOwnVote(
     _ request: LeaseRequest, sequence: UInt32, in context: inout EngineContext
   ) {
-    guard verdict(on: request, by: context.members.me.id, in: context) == .granted else { return }
-    if votes.grant(request, to: context.members.me.id, now: context.now) { remember(in: &context) }
+    let verdict = verdict(on: request, by: context.members.me.id, in: context)
+    // The term of a blank candidate waits for its own grant, which it can give only under another epoch or list.
+    let neverGrants = verdict == .epochIsOver || verdict == .otherSeats
+    if neverGrants, role.state == .candidate, votes.hasBlankVote { return releaseLease(in: &context) }
+    guard verdict == .granted else { return }
+    let me = context.members.me
+    if votes.grant(request, to: me.id, as: me, now: context.now) { remember(in: &context) }
     // This member's own vote counts only once it is saved to disk. Until then, leave it to a later round of requests.
     guard !context.settings.remembers || writes.isSaved else { return }
-    takeGrant(by: context.members.me.nameHash, isBlank: votes.isBlank, sequence: sequence, in: &context)
+    takeGrant(by: me, isBlank: votes.grantsAsBlank, owners: votes.owners, sequence: sequence, in: &context)
   }
 
   mutating func takeLeaseAnswer(
@@ -120,7 +127,9 @@ extension Coordination {
     guard lease != nil else { return }
     switch answer.verdict {
     case .granted:
-      takeGrant(by: context.members.record(index).nameHash, isBlank: answer.isBlank, sequence: sequence, in: &context)
+      votes.noteOwners(answer.owners, as: context.members.me)
+      let voter = context.members.record(index)
+      takeGrant(by: voter, isBlank: answer.isBlank, owners: answer.owners, sequence: sequence, in: &context)
     case .epochIsOver:
       context.members.note(epoch: answer.epoch)
       guard let lease = self.lease, !lease.isHeld, context.members.highestEpoch > lease.epoch else { return }
@@ -131,19 +140,42 @@ extension Coordination {
     }
   }
 
-  private mutating func takeGrant(by name: UInt64, isBlank: Bool, sequence: UInt32, in context: inout EngineContext) {
+  private mutating func takeGrant(
+    by voter: MemberRecord, isBlank: Bool, owners: VoteOwners, sequence: UInt32,
+    in context: inout EngineContext
+  ) {
     // Before the first election, all voters are blank, and none has anything to remember.
-    let (isBlank, now) = (isBlank && votes.knowsTerms, context.now)
-    let isCounted = role.updateLease { $0.granted(by: name, isBlank: isBlank, sequence: sequence, now: now) }
-    guard isCounted == true, let lease = self.lease else { return }
-    guard !lease.isHeld else {
-      if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
-        publishTerm(self.claim(of: lease), in: &context)
-      }
-      changeVotersIfNeeded(in: &context)
-      if role.state == .candidate { beginTermIfSettled(in: &context) }
-      return
+    let blankOrigin = isBlank && votes.knowsTerms ? voter.origin : nil
+    let vote = CoordinatorLease.Vote(name: voter.nameHash, blankOrigin: blankOrigin, owners: owners)
+    let now = context.now
+    if role.updateLease({ $0.granted(vote, sequence: sequence, now: now) }) == true {
+      if lease?.isHeld == true { followRenewal(sequence: sequence, in: &context) } else { takeLeaseIfWon(in: &context) }
     }
+    if lease?.nextRound == now { armCoordination(at: now, for: .lease, in: &context) }
+  }
+
+  private mutating func followRenewal(sequence: UInt32, in context: inout EngineContext) {
+    transferVotes(in: &context)
+    guard let lease = self.lease else { return }
+    if lease.isSettled, let claim = context.members.me.reign, claim.seats != lease.seats {
+      publishTerm(self.claim(of: lease), in: &context)
+    }
+    changeVotersIfNeeded(hasFreshMajority: lease.isGranted(sequence: sequence), in: &context)
+    if role.state == .candidate { beginTermIfSettled(in: &context) }
+  }
+
+  /// Advances the transfers of votes. Also takes up those that an earlier lease has left unfinished.
+  private mutating func transferVotes(in context: inout EngineContext) {
+    let now = context.now
+    role.updateLease { $0.transferBlankVotes(now: now) }
+    guard let names = lease?.votesWithoutOwner, !names.isEmpty else { return }
+    for voter in VoterSet(names: names).livingRecords(in: context) {
+      role.updateLease { $0.transferVote(voter.nameHash, to: voter.origin, now: now) }
+    }
+  }
+
+  private mutating func takeLeaseIfWon(in context: inout EngineContext) {
+    guard let lease = self.lease else { return }
     guard context.now < lease.end else { return }
     guard wantsToClaim(in: context) else {
       releaseLease(in: &context)
@@ -155,21 +187,23 @@ extension Coordination {
       lease.nextRound = renewal
     }
     armCoordination(at: renewal, for: .lease, in: &context)
-    if votes.noteVictory() { remember(in: &context) }
+    if votes.noteFirstElection() { remember(in: &context) }
+    transferVotes(in: &context)
     // A new cluster gets its UID before any member coordinates.
     if !votes.knowsTerms, missingUID(under: lease, in: context) != nil {
       voterPlan.lookAgain()
       changeVotersIfNeeded(in: &context)
-    } else {
+    } else if !votes.hasBlankVote || role.state != .candidate {
       beginCoordinating(claim(of: lease), in: &context)
     }
   }
 
-  /// Begins the first term of a new cluster, once a majority of the voters has the cluster's UID.
+  /// Begins a term that has waited: for a majority to have a new cluster's UID, or for this member's blank vote to be
+  /// transferred to it. A partition map on a blank disk would not be in force.
   private mutating func beginTermIfSettled(in context: inout EngineContext) {
-    guard let lease = self.lease, lease.isSettled, lease.lasts(at: context.now), wantsToClaim(in: context) else {
-      return
-    }
+    guard let lease = self.lease, lease.isSettled, lease.lasts(at: context.now), !votes.hasBlankVote,
+      wantsToClaim(in: context)
+    else { return }
     beginCoordinating(claim(of: lease), in: &context)
   }
 

@@ -157,6 +157,7 @@ extension Coordination {
     guard let seats = claim.seats, claim.epoch > votes.removedQuorum?.epoch ?? 0 else { return }
     context.hasQuorum = true
     learn(seats, from: .majority, in: &context)
+    votes.noteTerm(claim.epoch, isVoter: seats.contains(context.members.me.nameHash))
     learnUID(from: coordinator, in: &context)
     votes.noteElection()
   }

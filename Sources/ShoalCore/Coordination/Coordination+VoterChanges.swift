@@ -1,8 +1,11 @@
 /// How a coordinator changes the list of voters: one name at a time, each time with the consent of a majority.
 extension Coordination {
   /// Changes the list of voters by one step towards the configuration, once a majority of voters has the present list.
-  mutating func changeVotersIfNeeded(in context: inout EngineContext) {
-    guard let lease = self.lease, lease.isSettled, voterPlan.isDue(in: context) else { return }
+  ///
+  /// - Parameter hasFreshMajority: whether a majority has just granted a round of requests.
+  mutating func changeVotersIfNeeded(hasFreshMajority: Bool = false, in context: inout EngineContext) {
+    // The next list may need the vote that is being transferred.
+    guard let lease = self.lease, lease.isSettled, !lease.isTransferring, voterPlan.isDue(in: context) else { return }
     voterPlan.noteMissingVoters(of: lease, in: context)
     let uid = missingUID(under: lease, in: context)
     // Before its first term, a coordinator only adds the UID.
@@ -10,6 +13,10 @@ extension Coordination {
     guard let (names, size) = uid == nil ? next : (lease.seats.names, lease.seats.size) else {
       return voterPlan.planImprovement(of: lease.seats, in: context)
     }
+    // A list with a free vote cannot elect beside a blank voter. So it is not offered to voters that may be gone.
+    let freesVote = names.count < lease.seats.names.count && size == lease.seats.size
+    guard !freesVote || hasFreshMajority else { return voterPlan.lookAgain() }
+    let added = names.first { !lease.seats.contains($0) }.flatMap { livingVoter(named: $0, in: context) }
     // First store the unchanged list of voters under this coordinator's epoch. Otherwise a change that an earlier
     // coordinator has begun could still succeed, and there would be two lists of voters.
     let isOurs = lease.seats.epoch == lease.epoch
@@ -17,12 +24,19 @@ extension Coordination {
     role.updateLease { [now = context.now] lease in
       if isOurs {
         lease.changeVoters(names, size: size, adding: uid)
+        if let added, added.profile?.hasStateFile == true {
+          lease.transferVote(added.nameHash, to: added.origin, now: now)
+        }
       } else {
         lease.changeVoters(lease.seats.names, size: lease.seats.size)
       }
       lease.nextRound = now
     }
     armCoordination(at: context.now, in: &context)
+  }
+
+  private func livingVoter(named name: UInt64, in context: borrowing EngineContext) -> MemberRecord? {
+    VoterSet(names: [name]).livingRecords(in: context).first
   }
 
   /// By how many changes a forced list of voters is ahead, so that it replaces all lists that the lost voters made.

@@ -56,7 +56,7 @@ extension Coordination {
       votes.watchGrant()
       armCoordination(at: votes.own.until, for: .lease, in: &context)
     }
-    if votes.grant(request, to: claimant, now: context.now) {
+    if votes.grant(request, to: claimant, as: context.members.me, now: context.now) {
       writes.hold(grantTo: claimant, sequence: sequence)
       remember(in: &context)
     } else if writes.holdsGrant(to: claimant) {
@@ -91,8 +91,8 @@ extension Coordination {
   ) {
     if verdict == .granted { context.counters.leasesGranted += 1 }
     let answer = LeaseAnswer(
-      verdict, epoch: context.members.highestEpoch, isBlank: votes.isBlank, seats: votes.list,
-      absentNames: verdict == .otherSeats ? votes.names.absent(in: context) : [])
+      verdict, epoch: context.members.highestEpoch, isBlank: votes.grantsAsBlank, owners: votes.owners,
+      seats: votes.list, absentNames: verdict == .otherSeats ? votes.names.absent(in: context) : [])
     sendLease(.leaseAnswer, sequence: sequence, to: index, in: &context) { answer.write(to: &$0) }
   }
 
@@ -121,7 +121,8 @@ extension Coordination {
     memory.highestEpoch = context.members.highestEpoch
     memory.grantedEpoch = votes.own.epoch
     memory.grantedTo = votes.own.claimant
-    memory.isBlank = votes.isBlank
+    memory.isBlank = votes.grantsAsBlank
+    memory.owners = votes.owners
     memory.followedEpoch = terms.highestEpoch
     (memory.seats, memory.voterNames) = (votes.list, votes.names.all)
     // Without its voters, a member could neither elect a coordinator nor found its cluster again.
@@ -142,8 +143,8 @@ extension Coordination {
     sendRememberedGrant(in: &context)
     publishRememberedClaim(in: &context)
     beginRememberedLease(in: &context)
-    // This member's own vote for a changed list of voters counts from the next round on.
-    if context.settings.remembers, lease?.before != nil {
+    // This member's own vote for a changed list of voters, or for a transfer, counts from the next round on.
+    if context.settings.remembers, lease?.awaitsOwnVote(of: context.members.me.nameHash) == true {
       role.updateLease { [now = context.now] in $0.nextRound = now }
       armCoordination(at: context.now, in: &context)
     }

@@ -17,11 +17,12 @@ struct CoordinatorLease {
 
   private var grants: [Grant] = []
   private var rounds: [Round] = []
+  private var transfers: VoteTransfers
   /// How many rounds of requests have begun.
   private var roundCount = 0
   /// When the lease ends; zero before a majority has granted it.
   private(set) var end = Instant.zero
-  /// Whether a majority of voters has granted the lease, so that this member coordinates.
+  /// Whether a majority of voters has granted the lease.
   var isHeld = false
   /// Whether the voters that granted the lease at first may have forgotten a decision, since most had lost their disks.
   private(set) var hasBlankMajority = false
@@ -38,11 +39,25 @@ struct CoordinatorLease {
     var askedAt: Instant?
     /// Whether the voter has stored the present list of voters, `seats`.
     var holdsSeats = false
-    /// Whether the voter has lost its state file. Once the lease is held, its grants count like any others.
-    var isBlank = false
+    /// The number of the latest round that this voter has granted; 0 for none.
+    var round = 0
+    /// The origin of the state file that has granted that round, if its vote is blank.
+    var blankOrigin: UInt64?
+
+    var isBlank: Bool { blankOrigin != nil }
+  }
+
+  /// A voter's answer that grants the lease.
+  struct Vote {
+    let name: UInt64
+    /// The origin of the voter's state file, if its vote is blank.
+    let blankOrigin: UInt64?
+    /// The owners of votes that the voter knows.
+    let owners: VoteOwners
   }
 
   private struct Round {
+    let number: Int
     let sequence: UInt32
     let sentAt: Instant
     let change: UInt32
@@ -62,8 +77,10 @@ struct CoordinatorLease {
   static func retry(_ leaseTime: Nanoseconds) -> Nanoseconds { renewal(leaseTime) / UInt64(retriesPerRenewal) }
 
   init(
-    epoch: UInt64, reason: ReignReason, seats: VoterSet, isFirst: Bool, leaseTime: Nanoseconds, now: Instant
+    epoch: UInt64, reason: ReignReason, seats: VoterSet, owners: VoteOwners, isFirst: Bool,
+    leaseTime: Nanoseconds, now: Instant
   ) {
+    transfers = VoteTransfers(owners)
     self.epoch = epoch
     self.reason = reason
     self.seats = seats
@@ -78,8 +95,25 @@ struct CoordinatorLease {
   var asksSilentVoters: Bool { isHeld || roundCount <= Self.eagerRounds || roundCount % Self.retriesPerRenewal == 0 }
 
   var request: LeaseRequest {
-    LeaseRequest(
-      epoch: epoch, isFirst: isFirst && !isHeld, isHeld: isHeld && before == nil, leaseTime: leaseTime, seats: seats)
+    var request = LeaseRequest(
+      epoch: epoch, isFirst: isFirst && !isHeld, isHeld: isSettled, leaseTime: leaseTime, seats: seats)
+    if seats.cluster != nil { request.owners = transfers.owners }
+    return request
+  }
+
+  /// Whether a change of the list or a transfer should go on as soon as this member has saved its own vote.
+  func awaitsOwnVote(of name: UInt64) -> Bool {
+    before != nil || !transfers.owners.isEmpty && grants.contains { $0.name == name && $0.round < roundCount }
+  }
+
+  var isTransferring: Bool { transfers.isPending }
+
+  /// The voters whose votes have been taken from their owners, and are not being transferred.
+  var votesWithoutOwner: [UInt64] { transfers.abandoned.filter(seats.contains) }
+
+  /// Whether a round of requests has a majority.
+  func isGranted(sequence: UInt32) -> Bool {
+    rounds.first { $0.sequence == sequence }.map { isGranted(round: $0.number) } ?? false
   }
 
   /// Whether a majority of voters has stored the present list of voters, so that the list may change again.
@@ -105,27 +139,49 @@ struct CoordinatorLease {
   mutating func beginRound(sequence: UInt32, now: Instant) {
     roundCount += 1
     if rounds.count == Self.roundLimit { rounds.removeFirst() }
-    rounds.append(Round(sequence: sequence, sentAt: now, change: seats.change))
+    rounds.append(Round(number: roundCount, sequence: sequence, sentAt: now, change: seats.change))
   }
 
-  /// Records a voter's vote for the lease. Returns false when the vote answers no known request, or when the member is
-  /// not on the list of voters.
-  mutating func granted(by name: UInt64, isBlank: Bool, sequence: UInt32, now: Instant) -> Bool {
+  /// Records a voter's vote for the lease. Returns false when the vote answers no known request, when the member is not
+  /// on the list of voters, or when the requests must be repeated with owners that the voter has told.
+  mutating func granted(_ vote: Vote, sequence: UInt32, now: Instant) -> Bool {
     guard let round = rounds.first(where: { $0.sequence == sequence }),
-      let place = grants.firstIndex(where: { $0.name == name })
+      let place = grants.firstIndex(where: { $0.name == vote.name })
     else { return false }
+    guard !transfers.learn(vote.owners, for: seats) else {
+      // The voters that have granted so far could not know whether their votes are void.
+      grants = grants.map { Grant(name: $0.name) }
+      rounds = []
+      nextRound = now
+      return false
+    }
     if grants.allSatisfy({ $0.askedAt == nil }) { giveUpAt = min(giveUpAt, now + leaseTime / 2) }
-    grants[place].askedAt = max(grants[place].askedAt ?? .zero, round.sentAt)
-    grants[place].isBlank = isBlank
+    if round.number >= grants[place].round {
+      grants[place].round = round.number
+      grants[place].askedAt = round.sentAt
+      grants[place].blankOrigin = vote.blankOrigin
+    }
     if !isHeld { hasBlankMajority = grants.count(where: \.isBlank) >= seats.majority }
     if round.change == seats.change { grants[place].holdsSeats = true }
-    if before != nil, grants.count(where: { $0.holdsSeats && seats.contains($0.name) }) >= seats.majority {
-      before = nil
-    }
+    if before != nil, mayDecide(seats, by: \.holdsSeats) { before = nil }
     let earliest = min(majorityAsked(of: seats), before.map { majorityAsked(of: $0) } ?? Instant(nanoseconds: .max))
     // A new voter has granted nothing yet. The lease under the previous list holds meanwhile, since majorities overlap.
     if earliest != .zero { end = max(end, earliest + leaseTime) }
     return true
+  }
+
+  /// Advances the transfers of votes, and begins those for blank voters. Requires `isHeld`.
+  mutating func transferBlankVotes(now: Instant) {
+    let lease = self
+    if transfers.complete(where: lease.isGranted(round:)) { nextRound = now }
+    for grant in grants where seats.contains(grant.name) {
+      if let origin = grant.blankOrigin { transferVote(grant.name, to: origin, now: now) }
+    }
+  }
+
+  /// Begins to give the vote of a name to one state file. The next round of requests is due at once if it has news.
+  mutating func transferVote(_ name: UInt64, to origin: UInt64, now: Instant) {
+    if transfers.begin(name, to: origin, among: seats, round: roundCount + 1) { nextRound = now }
   }
 
   /// Changes one name in the list of voters, changes the number of votes by one, or adds the cluster's UID.
@@ -144,12 +200,21 @@ struct CoordinatorLease {
     var latest = Instant.zero
     for grant in grants {
       guard let asked = grant.askedAt, asked > latest else { continue }
-      func counts(_ other: Grant) -> Bool { list.contains(other.name) && other.askedAt.map { $0 >= asked } ?? false }
-      let blank = isHeld ? 0 : grants.count { counts($0) && $0.isBlank }
-      let turnout = Turnout(
-        voters: list.names.count, majority: list.majority, present: grants.count(where: counts), blank: blank)
-      if turnout.mayDecide { latest = asked }
+      if mayDecide(list, by: { $0.askedAt.map { $0 >= asked } ?? false }) { latest = asked }
     }
     return latest
+  }
+
+  /// Whether a majority of the list, and during a change also of the previous one, has granted a round or a later one.
+  private func isGranted(round: Int) -> Bool {
+    func isGranted(by list: VoterSet) -> Bool { mayDecide(list, by: { $0.round >= round }) }
+    return isGranted(by: seats) && before.map(isGranted) ?? true
+  }
+
+  /// Whether some grants are enough to decide for a list.
+  private func mayDecide(_ list: VoterSet, by isIncluded: (Grant) -> Bool) -> Bool {
+    func counts(_ grant: Grant) -> Bool { list.contains(grant.name) && isIncluded(grant) }
+    let blank = grants.count { counts($0) && $0.isBlank }
+    return list.turnout(present: grants.count(where: counts), blank: blank).mayDecide
   }
 }

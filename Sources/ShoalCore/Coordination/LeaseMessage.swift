@@ -3,9 +3,10 @@
 /// | bytes | field |
 /// |---|---|
 /// | 8 | epoch, at least 1 |
-/// | 1 | flags: 1 the list was made for this claim · 2 a majority has stored it |
+/// | 1 | flags: 1 the list was made for this claim · 2 a majority has stored it · 4 the sender transfers votes · 8 owners follow |
 /// | 4 | length of the lease in milliseconds, 1 to 60,000 |
 /// | 14 + 8 each | voters, a `VoterSet`; an empty one asks for the present voters |
+/// | 8 + 24 each | only with the flag 8: `VoteOwners` |
 ///
 /// Members that run Shoal 0.1 leave out the length of the lease, which is then the same on all members.
 package struct LeaseRequest: Hashable, Sendable {
@@ -14,11 +15,16 @@ package struct LeaseRequest: Hashable, Sendable {
   package var isHeld: Bool
   package var leaseTime: Nanoseconds
   package var seats: VoterSet
+  /// The owners of votes; nil if the sender makes no `VoteTransfers`, as before Shoal 0.7. It requires voters with a UID,
+  /// because earlier releases would read the owners in the place of a missing one.
+  package var owners: VoteOwners?
 
   /// The longest lease that a request or a configuration may have, in milliseconds. A longer request is malformed.
   private static let longestLease: UInt32 = 60_000
   private static let firstFlag: UInt8 = 1
   private static let heldFlag: UInt8 = 2
+  private static let transfersFlag: UInt8 = 4
+  private static let ownersFlag: UInt8 = 8
 
   package init(epoch: UInt64, isFirst: Bool, isHeld: Bool, leaseTime: Nanoseconds, seats: VoterSet) {
     self.epoch = epoch
@@ -43,16 +49,21 @@ package struct LeaseRequest: Hashable, Sendable {
       leaseTime = .milliseconds(UInt64(milliseconds))
     }
     seats = try VoterSet(from: &reader)
+    guard flags & Self.transfersFlag != 0 else { return }
+    owners = flags & Self.ownersFlag != 0 ? try VoteOwners(from: &reader) : VoteOwners()
   }
 
   package func write(to bytes: inout [UInt8]) {
     bytes.write(epoch)
-    bytes.write((isFirst ? Self.firstFlag : 0) | (isHeld ? Self.heldFlag : 0))
+    var flags = (isFirst ? Self.firstFlag : 0) | (isHeld ? Self.heldFlag : 0)
+    if let owners { flags |= owners.isEmpty ? Self.transfersFlag : Self.transfersFlag | Self.ownersFlag }
+    bytes.write(flags)
     // Round up. A voter may be bound to its vote for longer than the coordinator relies on the vote, but never for less
     // time.
     let milliseconds = (leaseTime + .milliseconds(1) - 1) / .milliseconds(1)
     bytes.write(UInt32(clamping: min(max(milliseconds, 1), UInt64(Self.longestLease))))
     seats.write(to: &bytes)
+    if let owners, !owners.isEmpty { owners.write(to: &bytes) }
   }
 }
 
@@ -62,7 +73,8 @@ package struct LeaseRequest: Hashable, Sendable {
 /// |---|---|
 /// | 1 | `LeaseVerdict` |
 /// | 8 | the highest epoch that the voter knows of |
-/// | 1 | only with the verdict `granted`, and only if it is not 0: flags: 1 the vote is blank; see `Votes` |
+/// | 1 | only with the verdict `granted`, and only if it is not 0: flags: 1 the vote is blank (see `Votes`) · 2 owners follow |
+/// | 8 + 24 each | only with the flag 2: the `VoteOwners` that the voter knows |
 /// | 14 + 8 each | only with the verdict `otherSeats`: the voters that the member knows; empty if it knows none |
 /// | 1 + text each | only after voters with a UID: the number of names, and the names of absent voters |
 ///
@@ -71,16 +83,21 @@ struct LeaseAnswer: Hashable, Sendable {
   var verdict: LeaseVerdict
   var epoch: UInt64
   var isBlank: Bool
+  var owners = VoteOwners()
   var seats: VoterSet?
   var absentNames: [String] = []
 
   /// The most names in an answer, so that it fits in a datagram. Further ones are left out.
   private static let nameLimit = 3
+  private static let blankFlag: UInt8 = 1
+  private static let ownersFlag: UInt8 = 2
 
   init(
-    _ verdict: LeaseVerdict, epoch: UInt64, isBlank: Bool = false, seats: VoterSet? = nil, absentNames: [String] = []
+    _ verdict: LeaseVerdict, epoch: UInt64, isBlank: Bool = false, owners: VoteOwners = VoteOwners(),
+    seats: VoterSet? = nil, absentNames: [String] = []
   ) {
     self.isBlank = isBlank && verdict == .granted
+    if verdict == .granted { self.owners = owners }
     self.verdict = verdict
     self.epoch = epoch
     self.seats = verdict == .otherSeats ? seats ?? VoterSet(names: []) : nil
@@ -91,7 +108,9 @@ struct LeaseAnswer: Hashable, Sendable {
   init(from reader: inout ByteReader) throws(WireError) {
     verdict = LeaseVerdict(rawValue: try reader.readUInt8()) ?? .abstains
     epoch = try reader.readUInt64()
-    isBlank = verdict == .granted && !reader.isAtEnd ? try reader.readUInt8() & 1 != 0 : false
+    let flags = verdict == .granted && !reader.isAtEnd ? try reader.readUInt8() : 0
+    isBlank = flags & Self.blankFlag != 0
+    if flags & Self.ownersFlag != 0 { owners = try VoteOwners(from: &reader) }
     seats = verdict == .otherSeats ? try VoterSet(from: &reader) : nil
     guard seats?.cluster != nil, !reader.isAtEnd else { return }
     for _ in 0..<min(Int(try reader.readUInt8()), Self.nameLimit) {
@@ -102,7 +121,9 @@ struct LeaseAnswer: Hashable, Sendable {
   func write(to bytes: inout [UInt8]) {
     bytes.write(verdict.rawValue)
     bytes.write(epoch)
-    if isBlank { bytes.write(UInt8(1)) }
+    let flags = (isBlank ? Self.blankFlag : 0) | (owners.isEmpty ? 0 : Self.ownersFlag)
+    if flags != 0 { bytes.write(flags) }
+    if !owners.isEmpty { owners.write(to: &bytes) }
     seats?.write(to: &bytes)
     guard !absentNames.isEmpty else { return }
     let start = bytes.count

@@ -3,7 +3,7 @@
 /// Any two majorities share a voter, which remembers what the other majority has decided. A voter that has lost its
 /// disk remembers nothing, and its former process may even vote on behind a network partition.
 package struct Turnout {
-  /// The number of members that have a vote.
+  /// The number of members that may have taken part in an earlier decision.
   private let voters: Int
   private let majority: Int
   private let present: Int
@@ -22,4 +22,11 @@ package struct Turnout {
   package var needsNoAbsentVoter: Bool { knowsEveryDecision || present == voters }
 
   package var mayDecide: Bool { present >= majority && needsNoAbsentVoter }
+}
+
+extension VoterSet {
+  /// A free vote counts as an absent voter. Its former voter may not know this list, and vote under the previous one.
+  func turnout(present: Int, blank: Int) -> Turnout {
+    Turnout(voters: size, majority: majority, present: present, blank: blank)
+  }
 }

@@ -15,6 +15,7 @@ package struct DurableVoteState: Sendable, Equatable {
   package var seats: VoterSet?
   /// Whether the state began empty, so that it may lack votes that were given under the member's name; see `Votes`.
   package var isBlank = false
+  package var owners = VoteOwners()
   /// The names of these voters, as far as this member knows them.
   package var voterNames: [String] = []
   /// The UID of this member's cluster; nil while it has none.

@@ -45,6 +45,23 @@ struct GoldenBytesTests {
         + "0000000000000005" + "0000000000000007")
   }
 
+  @Test("a request for a lease that transfers a vote keeps its bytes, and its length modulo 8")
+  func leaseRequestWithOwners() throws {
+    let seats = VoterSet(change: 2, epoch: 299, size: 3, names: [7, 5], cluster: ClusterUID(9))
+    var request = LeaseRequest(epoch: 300, isFirst: false, isHeld: true, leaseTime: .seconds(2), seats: seats)
+    request.owners = VoteOwners([.init(name: 7, generation: 3, origin: 0xAB)])
+    var bytes: [UInt8] = []
+    request.write(to: &bytes)
+    #expect(
+      WireSamples.hexadecimal(bytes)
+        == "000000000000012c" + "0e" + "000007d0" + "00000002" + "000000000000012b" + "03" + "02" + "0000000000000005"
+        + "0000000000000007" + "0000000000000009" + "0000000000000001" + "0000000000000007" + "0000000000000003"
+        + "00000000000000ab")
+    var reader = ByteReader(bytes.rawSpan)
+    let read = try LeaseRequest(from: &reader, commonLease: .seconds(3))
+    #expect(read == request)
+  }
+
   /// All buckets are empty except Alice's, which is number 0xa1.
   private static let digestOfAlice =
     "00000007" + (0..<256).map { $0 == 0xA1 ? WireSamples.hexadecimal(WireSamples.digestWord) : "0dd7" }.joined()
