@@ -31,7 +31,10 @@ import Testing
     try await withFolder { folder in
       let first = try await run("$0 set orders 7 apple", files: "--data-dir '~/var/old'", in: folder)
       try #require(first.isSuccess, "\(first)")
+      // Apple's SQLite keeps the log's file at a close, although all entries are in the store file.
+      #if !canImport(Darwin)
       #expect(!FileManager.default.fileExists(atPath: folder + "/var/old/entries-wal"))
+      #endif
       for name in ["state", "entries"] {
         try FileManager.default.copyItem(atPath: "\(folder)/var/old/\(name)", toPath: "\(folder)/\(name)")
       }
