@@ -10,7 +10,8 @@ struct BuildCommand: ParsableCommand {
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
       Run it in the project's folder. agent, demo and quick are targets of make, and baseline is make agent of release \
-      0.4.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if no green run has. \
+      0.4.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if it is empty. \
+      ci-after-green and ci-after-red measure the second of two runs with your cache. \
       The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare.
       Example: shoal-bench build swift-test
       """)
@@ -25,6 +26,8 @@ struct BuildCommand: ParsableCommand {
     case swiftTest = "swift-test"
     case ci
     case cachedCI = "ci-cached"
+    case afterGreen = "ci-after-green"
+    case afterRed = "ci-after-red"
 
     var command: String {
       switch self {
@@ -32,7 +35,19 @@ struct BuildCommand: ParsableCommand {
       case .demo: "make demo"
       case .referenceQuick, .quick: "make quick"
       case .swiftTest: "swift test"
-      case .referenceCI, .ci, .cachedCI: ".ci/run"
+      case .referenceCI, .ci, .cachedCI, .afterGreen, .afterRed: ".ci/run"
+      }
+    }
+
+    /// The command that prepares the user's cache in an earlier clone, and the words for that in the report. Nil for
+    /// jobs that begin with an empty cache.
+    var preparation: (command: String, words: String)? {
+      switch self {
+      case .cachedCI: (".ci/run --fill-cache", " with its cache")
+      case .afterGreen: (".ci/run", " after a green run")
+      // A broken link fails a test of the manual, and changes nothing that is compiled.
+      case .afterRed: ("sh -c 'echo \"[a](missing.md)\" >>README.md && ! .ci/run'", " after a red run")
+      case .baseline, .referenceAgent, .referenceQuick, .referenceCI, .agent, .demo, .quick, .swiftTest, .ci: nil
       }
     }
 
@@ -41,7 +56,7 @@ struct BuildCommand: ParsableCommand {
       switch self {
       case .baseline: ("70d7164a", " of release 0.4.0")
       case .referenceAgent, .referenceQuick, .referenceCI: (BuildCommand.reference, " of \(BuildCommand.reference)")
-      case .agent, .demo, .quick, .swiftTest, .ci, .cachedCI: ("HEAD", "")
+      case .agent, .demo, .quick, .swiftTest, .ci, .cachedCI, .afterGreen, .afterRed: ("HEAD", "")
       }
     }
   }
@@ -58,9 +73,9 @@ struct BuildCommand: ParsableCommand {
     try file.begin()
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)").path
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    if job == .cachedCI {
+    if let preparation = job.preparation {
       try clone(into: folder)
-      try execute(".ci/run --fill-cache", in: folder)
+      try execute(preparation.command, in: folder)
     }
     try clone(into: folder)
     let (start, before) = (ContinuousClock.now, Self.childrenSeconds)
@@ -71,7 +86,7 @@ struct BuildCommand: ParsableCommand {
     samples.add(.cpuSeconds, used)
     let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
     let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
-    let subject = "`\(job.command)`\(job.source.words)\(job == .cachedCI ? " with its cache" : "")"
+    let subject = "`\(job.command)`\(job.source.words)\(job.preparation?.words ?? "")"
     let text = "\(subject) takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
   }
@@ -85,7 +100,7 @@ struct BuildCommand: ParsableCommand {
 
   /// Runs a command in the clone, and returns its output.
   @discardableResult private func execute(_ command: String, in folder: String) throws -> String {
-    let cache = job == .cachedCI ? "" : #"XDG_CACHE_HOME="$0/cache""#
+    let cache = job.preparation != nil ? "" : #"XDG_CACHE_HOME="$0/cache""#
     // The variables of a calling make would change the command's options.
     return try shell(
       #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH \#(cache) \#(command) 2>&1"#,
