@@ -10,7 +10,9 @@ SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
 DEBUG_INFO ?= none
 # The scripts read SwiftPM's own layout of .build. Swift 6.4 has another build system by default: see `make swiftbuild`.
 NATIVE := --build-system native
-# In CI, .build is a link into a cache. The compiled dependencies there are only reused under their real path.
+# .ci/cached makes .build a link into a cache, which may have been deleted since.
+$(shell [ -e .build ] || rm -f .build)
+# The compiled dependencies in the cache are only reused under their real path.
 RELEASE := $(NATIVE) -c release --traits Tools -debug-info-format $(DEBUG_INFO) $(if $(realpath .build),--scratch-path '$(realpath .build)')
 BUILD := $(SWIFT) build $(RELEASE)
 DEMO_BUILD ?= swift build $(NATIVE)
@@ -23,9 +25,7 @@ TEST := env SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1 .build/release/shoalPackage
 else
 TEST := $(SWIFT) test $(RELEASE) --skip-build
 endif
-# The test targets with real sockets and processes.
-REAL := ^(System|Field)Tests[.]
-# Their tests that keep all cores busy. These run alone, because members beside them would be declared dead.
+# The tests that keep all cores busy. These run alone, because members beside them would be declared dead.
 LOAD := [.]LoadTests/
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
@@ -36,7 +36,6 @@ export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
 export SHOAL_SAMPLES ?= $(if $(wildcard ../shared/vectors),$(realpath ../shared))
 # The release whose members may be in one cluster with this one's. Its tests need Linux.
 LAST_RELEASE := 1ee590fa
-HAS_LAST_RELEASE = $(shell [ "$$(uname)" = Linux ] && git rev-parse --quiet --verify "$(LAST_RELEASE)^{commit}" 2>/dev/null)
 SOURCES := Package.swift Sources Tests bench Examples
 
 PREFIX ?= $(if $(filter 0,$(shell id -u)),/usr/local,$(HOME)/.local)
@@ -49,6 +48,7 @@ LONG_SEEDS ?= $(or $(STORIES),300)
 # The number of random histories of four to eight steps.
 HISTORIES ?= 5000
 # The first seed of a campaign: another one each time, unless it is given.
+GIVEN_FIRST := $(FIRST)
 ifeq ($(FIRST),)
 override FIRST := $(shell date +%s)000
 endif
@@ -56,11 +56,17 @@ endif
 ARGS ?=
 # A module, or the name of a suite or test: make quick ONLY=ShoalStore, make test ONLY=StoreScenarioTests
 ONLY ?=
+# Some steps or jobs of .ci/steps: make check STEPS="lint field"
+STEPS ?=
+
+# Runs the list of steps that has the target's name.
+RUN_STEPS = exec env TEST="$(TEST)" SERIAL=$(SERIAL) LOAD='$(LOAD)' LAST_RELEASE=$(LAST_RELEASE) SEEDS=$(SEEDS) LONG_SEEDS=$(LONG_SEEDS) \
+	HISTORIES=$(HISTORIES) FIRST=$(GIVEN_FIRST) .ci/cached .ci/run-steps $@ $(STEPS)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-build test-virtual test-real test-load last-release field upgrade behaviour
-.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
-.PHONY: check check-scenarios check-demo-build nightly package docs clean
+.PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-only test-build last-release field upgrade behaviour
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories history-search budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: check check-demo-build nightly package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -121,36 +127,22 @@ quick: ## Run the tests of ShoalCore, or of another module or suite: make quick 
 
 test: ## Run all tests, with few random seeds; ONLY=NAME builds and runs only those of a module or suite. Installs what is missing.
 ifneq ($(ONLY),)
+	@.ci/cached $(MAKE) test-only
+else
+	@$(RUN_STEPS)
+endif
+
+test-only: export SHOAL_LAST_RELEASE = $(wildcard $(CURDIR)/.build/last-release/shoal)
+test-only:
 	@targets=$$(.ci/test-targets '$(ONLY)') && $(MAKE) test-build SHOAL_ONLY_TESTS="$$targets"
 	@filter=$$(.ci/test-targets --filter '$(ONLY)'); tests=$$($(TEST) --list-tests | grep -E "$$filter"); \
 	if echo "$$tests" | grep -qv '$(LOAD)'; then .ci/test $(TEST) $(SERIAL) -- --filter "$$filter" --skip '$(LOAD)' || exit; fi; \
 	if echo "$$tests" | grep -q '$(LOAD)'; then .ci/test $(TEST) --no-parallel -- --filter "$$filter" --skip '^(?!.*$(LOAD))'; fi
-else
-	@$(if $(HAS_LAST_RELEASE)$(SHOAL_NO_SKIPS),.ci/step "build the dependencies and the last release" $(MAKE) last-release)
-	@.ci/step "build Shoal and its tests" $(MAKE) test-build
-	@.ci/beside '$(MAKE) test-virtual $(MEANWHILE)' '$(MAKE) test-real'
-	@$(MAKE) test-load
-endif
-
-test-virtual:
-	@.ci/step "meanwhile: allocations" .build/release/AllocationProbe
-# A seed must repeat a run also when sets and dictionaries have a random order, as they do for users.
-	@.ci/step "meanwhile: repeatability" .ci/test $(subst SWIFT_DETERMINISTIC_HASHING=1,-u SWIFT_DETERMINISTIC_HASHING,$(TEST)) -- --filter NodeCampaignTests/repeatable
-	@.ci/step "meanwhile: tests in virtual time" .ci/test $(TEST) -- --skip '$(REAL)' --skip '$(LOAD)' --skip NodeCampaignTests/repeatable
 
 test-build:
 	@scripts/install
 	@$(if $(filter SystemTests FieldTests,$(or $(SHOAL_ONLY_TESTS),FieldTests)),.ci/install-field)
 	$(BUILD) $(EVERYTHING) --build-tests
-
-test test-real upgrade: export SHOAL_LAST_RELEASE = $(if $(HAS_LAST_RELEASE),$(shell ls $(CURDIR)/.build/last-release/shoal 2>/dev/null))
-test-real:
-	@.ci/step "tests with sockets and processes" .ci/test $(TEST) $(SERIAL) -- --filter '^SystemTests[.]' --skip '$(LOAD)'
-	@.ci/step "field and upgrade tests" .ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)'
-	@$(if $(HAS_LAST_RELEASE),.ci/step "API of the last release" .ci/check-api .build/last-release/api.json)
-
-test-load:
-	@.ci/step "load tests, one at a time" .ci/test $(TEST) --no-parallel -- --filter '$(LOAD)'
 
 field: test-build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
 	@.ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)|UpgradeTests'
@@ -164,7 +156,7 @@ last-release:
 upgrade: last-release ## Compare the interfaces with the last release, and upgrade and downgrade five agents. Part of `test`.
 	@$(MAKE) test-build
 	@.ci/check-api .build/last-release/api.json
-	@.ci/test $(TEST) $(SERIAL) -- --filter UpgradeTests
+	@SHOAL_LAST_RELEASE='$(CURDIR)/.build/last-release/shoal' .ci/test $(TEST) $(SERIAL) -- --filter UpgradeTests
 
 behaviour: ## Run the last release's own black-box tests and examples against this agent and library. Takes an hour.
 	@scripts/install
@@ -194,17 +186,19 @@ ifdef NODES
 	.build/release/shoal-bench detect --nodes $(NODES) --seed $(SEED) --runs 1
 endif
 
-campaign: test-build ## Run every campaign with new random seeds, or with those from FIRST on: make campaign SEEDS=100 LONG_SEEDS=300
-	@.ci/campaigns $(FIRST) $(SEEDS) $(LONG_SEEDS) $(TEST)
+campaign: ## Run every campaign with new random seeds, or with those from FIRST on: make campaign SEEDS=100 LONG_SEEDS=300
+	@$(RUN_STEPS)
 
 scenarios: shoal-bench ## Check new random scenarios: SEEDS of one minute, LONG_SEEDS with stores on disk, and LONG_SEEDS with permanent faults.
 	.build/release/shoal-bench campaign --seeds $(SEEDS) --seed $(FIRST)
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --ticks 1500 --stores
 	.build/release/shoal-bench campaign --seeds $(LONG_SEEDS) --seed $(FIRST) --lasting
 
-histories: ## Play all histories of three steps and random longer ones; takes hours, and resumes. Or one: make histories ARGS=three/hasty/kill-a,wipe-b
+history-search:
 	@scripts/install
 	$(BUILD) --product HistorySearch
+
+histories: history-search ## Play all histories of three steps and random longer ones; takes hours, and resumes. Or one: make histories ARGS=three/hasty/kill-a,wipe-b
 ifneq ($(ARGS),)
 	.build/release/HistorySearch $(ARGS)
 else
@@ -213,9 +207,10 @@ else
 	.build/release/HistorySearch random $(FIRST) $(HISTORIES) $$journal && exit $$status
 endif
 
-budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says. Needs an idle machine, because load changes the batches.
+budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says, or a packet gets slower in large clusters. Needs an idle machine, because load changes the batches.
 	@command -v valgrind >/dev/null || bash -ec 'source scripts/apt; install_packages "instructions are counted on Linux alone" valgrind'
 	.build/release/shoal-bench budget --rounds 1 --hold bench/results/budget.json
+	.build/release/AllocationProbe --timed
 
 diagnosis: shoal-bench ## Grade shoal incident on new random incidents, against its goals.
 	.build/release/shoal-bench diagnose --faults 1 --seed $(FIRST) --expect 'right.mean>=0.95' --expect 'healthy_blamed.mean<=0.01' --expect 'silent_differences.max<=0'
@@ -262,48 +257,22 @@ lint: ## Fail on code that is not formatted as .swift-format says, or needs a la
 	.ci/check-workflow
 	.ci/check-test-runner
 	.ci/check-cache
+	.ci/check-steps
 	.ci/planted-bugs --check
 
-check: export DEMO_BUILD := swift build $(NATIVE) --disable-index-store -debug-info-format none
+check check-demo-build: export DEMO_BUILD := swift build $(NATIVE) --disable-index-store -debug-info-format none
 check nightly: export SHOAL_NO_SKIPS := 1
 check: ## Run the CI checks, and print the time of each step: lint, demos, all tests, the simulator.
-	@.ci/step --all "make check" sh -ec '\
-		scripts/install; \
-		.ci/step "lint" $(MAKE) lint; \
-		.ci/beside "$(MAKE) check-demo-build" "env -u SHOAL_ONLY_TESTS $(MAKE) test ONLY= MEANWHILE=check-scenarios"; \
-		.ci/step "warnings" .ci/check-warnings .build/release .build/demo/.build/debug; \
-		.ci/step "demo" $(MAKE) -C .build/demo demo; \
-		.ci/step "make install" sh -c "$(MAKE) -o agent install DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal version"; \
-		.ci/step "make install-bench" sh -c "$(MAKE) -o shoal-bench install-bench DESTDIR=.build/installed PREFIX= && .build/installed/bin/shoal-bench sim --seed 7"; \
-		.ci/step "demo of agents" $(MAKE) -o agent demo-agent'
-
-# Uses the time in which the real tests wait. It must not build in .build/release, whose programs are running.
-check-scenarios:
-	@.ci/step "meanwhile: scenarios" $(MAKE) -o shoal-bench sim scenarios SEEDS=10 LONG_SEEDS=3 FIRST=1
+	@$(RUN_STEPS)
 
 # Uses the core that the main build leaves idle. SwiftPM locks its folder, so this build needs a copy of the project.
 check-demo-build:
 	@mkdir -p .build/demo && cd .build/demo && rm -rf $(SOURCES) scripts
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
-	@.ci/step "meanwhile: build the demo" scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
+	@scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
 
-nightly: ## Run what is too slow for `check`: campaigns with new random seeds, histories, ageing, planted bugs, goals, budget, diagnosis, embedding, Swift Build, OpenAPI, packages, behaviour.
-	@.ci/step --all "make nightly FIRST=$(FIRST)" sh -c '\
-		.ci/step "build Shoal and its tests" $(MAKE) test-build || exit; \
-		.ci/step "make campaign, with the steps since the build" $(MAKE) campaign FIRST=$(FIRST); \
-		.ci/step "histories" $(MAKE) histories ARGS= FIRST=$(FIRST); \
-		.ci/step "ageing" $(MAKE) ageing; \
-		.ci/step "planted bugs" $(MAKE) planted-bugs; \
-		.ci/step "simulated goals" $(MAKE) goals ARGS="--hold bench/results/goals.json"; \
-		.ci/step "budget of instructions" $(MAKE) budget; \
-		.ci/step "diagnosis of incidents" $(MAKE) diagnosis FIRST=$(FIRST); \
-		.ci/step "swift test" env -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH swift test $(NATIVE); \
-		.ci/step "embedding" $(MAKE) embedding; \
-		.ci/step "Swift Build" $(MAKE) swiftbuild; \
-		.ci/step "OpenAPI" $(MAKE) openapi; \
-		.ci/step "examples" swift build --package-path Examples --scratch-path .build/examples; \
-		.ci/step "packages" $(MAKE) package; \
-		.ci/step "behaviour of the last release" $(MAKE) behaviour'
+nightly: ## Run what is too slow for `check`, with new random seeds. Takes many hours; after an interruption or a failure, it resumes.
+	@$(RUN_STEPS)
 
 package: agent shoal-bench ## Build a Debian package, a container image and standalone binaries in .build/packages, and test them and the Kubernetes manifest.
 	.ci/package .build/release
@@ -313,5 +282,5 @@ package: agent shoal-bench ## Build a Debian package, a container image and stan
 docs: build ## Build the documentation site, with all pages and symbols, in .build/docs.
 	.ci/docs
 
-clean: ## Remove everything that was built.
-	rm -rf .build
+clean: ## Remove everything that was built, also in the cache if this checkout uses it.
+	rm -rf .build/* .build

@@ -13,36 +13,42 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  plan:
+    runs-on: ubuntu-24.04
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        run: echo "jobs=$(.ci/run-steps --jobs check)" >> "$GITHUB_OUTPUT"
+
+  # Formatters and warnings differ between releases of Swift, so only the tested one runs `make check`.
+  check:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.plan.outputs.jobs) }}
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: check-${{ matrix.job }}
+      command: make check STEPS=${{ matrix.job }}
+
   linux:
     name: Debian on ${{ matrix.runner }}, ${{ matrix.swift }} Swift
-    runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         include:
-          # Formatters and warnings differ between releases of Swift, so only the tested one runs `make check`.
           - { swift: oldest, runner: ubuntu-24.04, image: "swift:6.2.0-bookworm", command: make demo embedding test SHOAL_NO_SKIPS=1 }
-          - { swift: tested, runner: ubuntu-24.04, image: "swift:6.3.1-bookworm", command: .ci/run }
           - { swift: tested, runner: ubuntu-24.04-arm, image: "swift:6.3.1-bookworm", command: make demo embedding test }
           - { swift: newest, runner: ubuntu-24.04, image: "swift:6.4.0-bookworm", command: make demo install swiftbuild test }
-    container:
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: test
+      runner: ${{ matrix.runner }}
       image: ${{ matrix.image }}
-      # The field tests make network namespaces.
-      options: --privileged
-    steps:
-      - run: apt-get update && apt-get install --yes make git
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the last release is built from the history
-      - run: git config --global --add safe.directory '*'
-      - run: swift --version > swift-version.log
-      - uses: actions/cache@v4
-        with:
-          path: ~/.cache/shoal
-          key: builds-${{ runner.arch }}-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-${{ github.sha }}
-          restore-keys: builds-${{ runner.arch }}-${{ hashFiles('Makefile', 'Package.swift', '.ci/api', '.ci/install-field', 'swift-version.log') }}-
-      - run: ${{ matrix.command }}
+      command: ${{ matrix.command }}
 
   macos:
     name: ${{ matrix.runner }}, ${{ matrix.swift }} Swift

@@ -13,23 +13,29 @@ permissions:
   contents: read
 
 jobs:
-  nightly:
+  plan:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
-    container:
-      image: swift:6.3.1-bookworm
-      # The packages are tried in namespaces of their own.
-      options: --privileged
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+      first: ${{ steps.list.outputs.first }}
     steps:
-      - run: apt-get update && apt-get install --yes make git bzip2
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the last release is built from the history
-      - run: git config --global --add safe.directory '*'
-      # Kubernetes, which tests the manifest, comes from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - run: make nightly
+      - id: list
         env:
           FIRST: ${{ inputs.first }}
+        run: |
+          echo "jobs=$(.ci/run-steps --jobs nightly)" >> "$GITHUB_OUTPUT"
+          echo "first=${FIRST:-$(date +%s)000}" >> "$GITHUB_OUTPUT"
+
+  nightly:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.plan.outputs.jobs) }}
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: nightly-${{ matrix.job }}
+      command: make nightly STEPS=${{ matrix.job }}
+      first: ${{ needs.plan.outputs.first }}
+      minutes: 300

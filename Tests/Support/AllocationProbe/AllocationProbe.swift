@@ -11,13 +11,14 @@ import Darwin
 /// Counts the allocations per packet of an engine that has run for a while. Also measures the time per packet and the
 /// memory per member, in clusters of two sizes.
 ///
-/// Exits with 1 when traffic allocates more than its allowance, when a packet takes over twice as long among 10,000
-/// members as among 100, or when a member costs over 48 bytes.
+/// Exits with 1 when traffic allocates more than its allowance, or when a member costs over 48 bytes. With `--timed`,
+/// which needs an idle machine, it also fails when a packet takes over twice as long among 10,000 members as among 100.
 @main
 struct AllocationProbe {
   private static let sizes = [100, 10_000]
   private static let rounds = 5
-  private static let attempts = 6
+  private static let isTimed = CommandLine.arguments.contains("--timed")
+  private static let attempts = isTimed ? 6 : 1
   private static let bytesPerMember = 48.0
   /// Cluster size from which `bytesPerMember` is checked. In smaller clusters, the fixed memory of an engine outweighs
   /// that of its members.
@@ -40,7 +41,7 @@ struct AllocationProbe {
     measure(subjects, faults: &faults)
     for fault in faults { print("FAILED " + fault) }
     if !faults.isEmpty { exit(1) }
-    print("\nNothing allocates per packet, and what packets and members cost is within its bounds.")
+    print("\nNothing allocates per packet, and what members cost is within its bound.")
   }
 
   /// Returns an engine that has joined and run for ten minutes. The memory of its members' records is not counted,
@@ -86,7 +87,9 @@ struct AllocationProbe {
       if !results.allSatisfy(\.isProven) {
         faults.append("\(scenario.name): the engine did not see the traffic that was meant.")
       }
-      if ratio > ratioLimit { faults.append("\(scenario.name): costs \(ProbeTable.tenths(ratio)) times as much.") }
+      if isTimed, ratio > ratioLimit {
+        faults.append("\(scenario.name): costs \(ProbeTable.tenths(ratio)) times as much.")
+      }
     }
   }
 
