@@ -44,6 +44,34 @@ extension ServerTests {
     }
   }
 
+  @Test(
+    "new servers that former servers elect as workers wait for the absent voter, or for an operator",
+    arguments: [false, true])
+  func newServersBesideWorkers(recovers: Bool) async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      try await cluster.restart(1, configure: Self.declared)
+      try await cluster.run(for: .seconds(5))
+      await cluster.crash(0)
+      try await cluster.restart(2) {
+        Self.declared(&$0)
+        $0.seeds = Self.seeds([1])
+      }
+      for _ in 3...4 { try await cluster.addMember { $0.seeds = Self.seeds([1]) } }
+      try await cluster.run(for: .seconds(60))
+      #expect(cluster[3].coordinator != nil && Self.voters(at: cluster[3]) == Self.servers)
+      #expect(cluster[3].health.level == .failing)
+      #expect(cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }, "\(cluster[3].health)")
+      if recovers {
+        try await cluster[3].acceptDataLoss()
+      } else {
+        for number in 0..<3 { try await cluster.restart(number) { $0.seeds = Self.seeds([3]) } }
+      }
+      try await cluster.run(for: .seconds(60))
+      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == (recovers ? nil : 1))
+    }
+  }
+
   @Test("a disk that was replaced makes up no majority with a voter that has restarted since, and gets its vote back")
   func replacedDisk() async throws {
     try await TestCluster.run(members: 3) {

@@ -145,8 +145,8 @@ extension Coordination {
     in context: inout EngineContext
   ) {
     // Before the first election, all voters are blank, and none has anything to remember.
-    let blankOrigin = isBlank && votes.knowsTerms ? voter.origin : nil
-    let vote = CoordinatorLease.Vote(name: voter.nameHash, blankOrigin: blankOrigin, owners: owners)
+    let vote = CoordinatorLease.Vote(
+      name: voter.nameHash, origin: voter.origin, isBlank: isBlank && votes.knowsTerms, owners: owners)
     let now = context.now
     if role.updateLease({ $0.granted(vote, sequence: sequence, now: now) }) == true {
       if lease?.isHeld == true { followRenewal(sequence: sequence, in: &context) } else { takeLeaseIfWon(in: &context) }

@@ -15,6 +15,7 @@ struct Coordination {
   /// Whether this process has yet to follow a coordinator of its cluster. It may come from one with higher epochs.
   var isNewcomer = true
   var voterPlan = VoterPlanner()
+  var mapHolders = MapHolders.unneeded
   var voterQueries = VoterDiscovery()
   var attempt = ClaimAttempt()
   var writes = PendingWrites()

@@ -18,6 +18,8 @@ struct CoordinatorLease {
   private var grants: [Grant] = []
   private var rounds: [Round] = []
   private var transfers: VoteTransfers
+  /// Rises whenever the result of `hasVote` may have changed.
+  private(set) var ownerChanges: UInt32 = 0
   /// How many rounds of requests have begun.
   private var roundCount = 0
   /// When the lease ends; zero before a majority has granted it.
@@ -41,17 +43,17 @@ struct CoordinatorLease {
     var holdsSeats = false
     /// The number of the latest round that this voter has granted; 0 for none.
     var round = 0
-    /// The origin of the state file that has granted that round, if its vote is blank.
-    var blankOrigin: UInt64?
-
-    var isBlank: Bool { blankOrigin != nil }
+    /// The origin of the state file that has granted that round.
+    var origin: UInt64?
+    var isBlank = false
   }
 
   /// A voter's answer that grants the lease.
   struct Vote {
     let name: UInt64
-    /// The origin of the voter's state file, if its vote is blank.
-    let blankOrigin: UInt64?
+    /// The origin of the voter's state file.
+    let origin: UInt64
+    let isBlank: Bool
     /// The owners of votes that the voter knows.
     let owners: VoteOwners
   }
@@ -111,6 +113,13 @@ struct CoordinatorLease {
   /// The voters whose votes have been taken from their owners, and are not being transferred.
   var votesWithoutOwner: [UInt64] { transfers.abandoned.filter(seats.contains) }
 
+  /// Whether a process with the name of a voter has that vote, as far as the voters have told. A process whose grants
+  /// count has it in any case, since the owners on record do not follow members of 0.6, nor those without a state file.
+  func hasVote(_ voter: MemberRecord) -> Bool {
+    transfers.owners[voter.nameHash].map { $0.origin == voter.origin } ?? true
+      || grants.contains { $0.name == voter.nameHash && $0.origin == voter.origin && !$0.isBlank }
+  }
+
   /// Whether a round of requests has a majority.
   func isGranted(sequence: UInt32) -> Bool {
     rounds.first { $0.sequence == sequence }.map { isGranted(round: $0.number) } ?? false
@@ -152,6 +161,7 @@ struct CoordinatorLease {
       // The voters that have granted so far could not know whether their votes are void.
       grants = grants.map { Grant(name: $0.name) }
       rounds = []
+      ownerChanges &+= 1
       nextRound = now
       return false
     }
@@ -159,7 +169,8 @@ struct CoordinatorLease {
     if round.number >= grants[place].round {
       grants[place].round = round.number
       grants[place].askedAt = round.sentAt
-      grants[place].blankOrigin = vote.blankOrigin
+      if (grants[place].origin, grants[place].isBlank) != (vote.origin, vote.isBlank) { ownerChanges &+= 1 }
+      (grants[place].origin, grants[place].isBlank) = (vote.origin, vote.isBlank)
     }
     if !isHeld { hasBlankMajority = grants.count(where: \.isBlank) >= seats.majority }
     if round.change == seats.change { grants[place].holdsSeats = true }
@@ -173,15 +184,20 @@ struct CoordinatorLease {
   /// Advances the transfers of votes, and begins those for blank voters. Requires `isHeld`.
   mutating func transferBlankVotes(now: Instant) {
     let lease = self
-    if transfers.complete(where: lease.isGranted(round:)) { nextRound = now }
-    for grant in grants where seats.contains(grant.name) {
-      if let origin = grant.blankOrigin { transferVote(grant.name, to: origin, now: now) }
+    if transfers.complete(where: lease.isGranted(round:)) { announceOwners(now: now) }
+    for grant in grants where grant.isBlank && seats.contains(grant.name) {
+      if let origin = grant.origin { transferVote(grant.name, to: origin, now: now) }
     }
   }
 
   /// Begins to give the vote of a name to one state file. The next round of requests is due at once if it has news.
   mutating func transferVote(_ name: UInt64, to origin: UInt64, now: Instant) {
-    if transfers.begin(name, to: origin, among: seats, round: roundCount + 1) { nextRound = now }
+    if transfers.begin(name, to: origin, among: seats, round: roundCount + 1) { announceOwners(now: now) }
+  }
+
+  private mutating func announceOwners(now: Instant) {
+    ownerChanges &+= 1
+    nextRound = now
   }
 
   /// Changes one name in the list of voters, changes the number of votes by one, or adds the cluster's UID.

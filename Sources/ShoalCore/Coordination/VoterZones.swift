@@ -164,11 +164,20 @@ struct VoterZones {
     // A server may replace a tie-breaker as soon as it has joined.
     let servers = holders.allSatisfy(\.isEligible) ? [] : spares(in: context).filter(\.isEligible)
     for spare in [best(offering: [], in: context), best(offering: .eligible, in: context)] + servers {
-      guard let spare, !spare.isRetiring else { continue }
-      let worst = holders.filter { improves(spare, on: $0, in: context) }.min(by: isWorse)
+      guard let spare else { continue }
+      let worst = replaceable(by: spare).filter { improves(spare, on: $0, in: context) }.min(by: isWorse)
       if let worst { return (worst.name, spare) }
     }
     return nil
+  }
+
+  /// The voters whose votes a spare may take. A drained one takes a vote only if the stores need it, and only from a
+  /// worker, which cannot get it back.
+  private func replaceable(by spare: Candidate) -> [Candidate] {
+    guard spare.isRetiring else { return holders }
+    let isNeeded =
+      spare.fitness.contains(.placement) && holders.count { $0.fitness.contains(.placement) } < seats.majority
+    return isNeeded && !spare.isLeaving ? holders.filter { !$0.fitness.contains(.quorumSetting) } : []
   }
 
   /// Whether a living voter lacks placement or the quorum setting, which a spare has.

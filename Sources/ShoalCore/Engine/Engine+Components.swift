@@ -16,6 +16,7 @@ extension Engine {
     case .summarize(let summary):
       coordination.take(summary)
       if mayChangeRecord { coordination.publishPartitions(in: &context) }
+    case .noteMapHolders(let holders): coordination.take(holders, in: &context)
     }
   }
 

@@ -20,6 +20,14 @@ public struct Candidacy: Sendable, Hashable {
   public let lowestEpoch: UInt64
 }
 
+/// The members that have the coordinator's latest partition map on their disks.
+package enum MapHolders: Equatable, Sendable {
+  /// Votes do not depend on a map: there is no placement, or too few living voters have it to agree on a map.
+  case unneeded
+  /// Empty until the coordinator has found the map of the earlier terms, and has made its own.
+  case only(Set<NodeID>)
+}
+
 /// What a component asks of the membership engine.
 package enum ComponentRequest: Sendable {
   case probe(NodeID)
@@ -28,4 +36,5 @@ package enum ComponentRequest: Sendable {
   case rejoin
   case coordinate(Mandate?)
   case summarize(PartitionMapSummary?)
+  case noteMapHolders(MapHolders)
 }

@@ -83,12 +83,16 @@ public struct SeatHolders: Sendable, Hashable {
   public let majority: Int
   /// The hashes of the names of all members with a vote, living or not.
   package let names: [UInt64]
+  /// Those of `living` whose votes count for this member's lease; none without a lease. The others only have a voter's
+  /// name, while the vote belongs to another state file, or is being transferred.
+  package let counted: [NodeID]
 
   /// Whether a decision needs several voters. Drains and leaves then do not reduce stores to one replica.
   package var isShared: Bool { majority > 1 }
 
-  package init(living: [NodeID], majority: Int, names: [UInt64]) {
+  package init(living: [NodeID], majority: Int, names: [UInt64], counted: [NodeID]? = nil) {
     self.living = living
+    self.counted = counted ?? living
     self.majority = majority
     self.names = names
   }

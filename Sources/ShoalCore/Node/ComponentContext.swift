@@ -204,6 +204,9 @@ public struct ComponentContext: RandomNumberGenerator, Sendable {
   /// Puts a summary of the partitions into this member's record; nil removes it.
   package mutating func publish(_ summary: PartitionMapSummary?) { requests.append(.summarize(summary)) }
 
+  /// Tells the coordinator's engine to which members votes may move.
+  package mutating func publish(_ holders: MapHolders) { requests.append(.noteMapHolders(holders)) }
+
   /// Asks for one call of the component's `wake` after this span of time. A later request replaces an earlier one.
   public mutating func wake(after span: Duration) { wakeTime = time + Nanoseconds(roundingUp: span) }
 

@@ -53,7 +53,7 @@ struct ComponentHost {
       for index in residents.indices { residents[index].context.networkProvenUntil = networkProvenUntil }
     }
   }
-  /// Number of the latest change of the voters that components know.
+  /// The engine's `voterChanges` when components were last told of the voters.
   private(set) var voterChanges: UInt32 = 0
   /// This machine's clock, in milliseconds since 1970, as components see it during a call.
   var wallMilliseconds: UInt64 = 0 {
@@ -128,10 +128,14 @@ struct ComponentHost {
     }
   }
 
-  /// Tells components that a vote has gone to another member, which no event reports.
-  mutating func follow(_ seats: SeatHolders?, after changes: UInt32) {
+  /// Tells components that a vote has moved, which no event reports. A `RecordPersisting` is woken at the coordinator,
+  /// because the answers that it has may now be a majority.
+  mutating func follow(_ seats: SeatHolders?, after changes: UInt32, now: Instant) {
     voterChanges = changes
-    for index in residents.indices { residents[index].context.seats = seats }
+    for index in residents.indices where residents[index].context.seats != seats {
+      residents[index].context.seats = seats
+      if isCoordinating, residents[index].keepsRecords { residents[index].context.wakeTime = now }
+    }
   }
 
   /// Tells components of votes that were cast without the state files of their names.

@@ -296,7 +296,7 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     if !components.isEmpty {
       components.isCoordinating = engine.ownEpoch(at: instant) != nil
       if components.voterChanges != engine.voterChanges {
-        components.follow(engine.seatHolders, after: engine.voterChanges)
+        components.follow(engine.seatHolders, after: engine.voterChanges, now: instant)
       }
       components.noteVotes(isOwnBlank: engine.hasBlankVote, isMajorityBlank: engine.isElectedByBlankMajority)
       components.networkProvenUntil = engine.networkProvenUntil

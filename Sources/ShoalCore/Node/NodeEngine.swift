@@ -16,7 +16,7 @@ package protocol NodeEngine: ~Copyable {
   func isOtherLiving(_ id: NodeID) -> Bool
   /// Members that vote for coordinators; nil without a quorum.
   var seatHolders: SeatHolders? { get }
-  /// Rises when a vote goes to another member.
+  /// Changes when a vote goes to another member, or to another state file.
   var voterChanges: UInt32 { get }
   /// Whether this member is a voter that has lost its state file, and no coordinator has accepted its vote since.
   var hasBlankVote: Bool { get }
@@ -57,7 +57,9 @@ extension Engine: NodeEngine {
 
   package func isOtherLiving(_ id: NodeID) -> Bool { id != context.members.me.id && context.members.isLiving(id) }
 
-  package var voterChanges: UInt32 { coordination.votes.list?.change ?? 0 }
+  package var voterChanges: UInt32 {
+    (coordination.votes.list?.change ?? 0) &+ (coordination.lease?.ownerChanges ?? 0)
+  }
   package var hasBlankVote: Bool { coordination.votes.hasBlankVote }
   package var isElectedByBlankMajority: Bool { coordination.lease?.hasBlankMajority ?? false }
 
@@ -67,7 +69,8 @@ extension Engine: NodeEngine {
       name == context.members.me.nameHash
         ? context.members.me.id : context.members.table.livingHolder(ofName: name).map { context.members.id($0) }
     }
-    return SeatHolders(living: living, majority: seats.majority, names: seats.names)
+    let counted = coordination.lease.map { seats.livingRecords(in: context).filter($0.hasVote).map(\.id) }
+    return SeatHolders(living: living, majority: seats.majority, names: seats.names, counted: counted ?? [])
   }
 }
 

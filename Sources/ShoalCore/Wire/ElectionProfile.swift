@@ -39,7 +39,7 @@ extension ElectionProfile {
 
 extension MemberRecord {
   /// Whether the member was started with a quorum; nil if its record does not tell.
-  var hasQuorumSetting: Bool? {
+  package var hasQuorumSetting: Bool? {
     guard rules != 0 else { return false }
     if let profile { return profile.quorumSize > 0 }
     // Earlier releases have a UID or voters in their records only with that setting.

@@ -9,7 +9,7 @@ package struct PlacementComponent: RecordPersisting {
   package static let name = "shoal.placement"
   /// Time for which changes among members are collected, so that they lead to one new partition map.
   private static let gathering = Duration.milliseconds(10)
-  /// Delay before the coordinator sends the partition map again to a member that a message has not reached.
+  /// Delay before the partition map, or the answer to it, is sent again to a member that a message has not reached.
   private static let patience = Duration.seconds(1)
   /// Interval at which a member that has put an offer aside checks whether its vote still is blank.
   private static let blankVoteInterval = Duration.milliseconds(100)
@@ -24,6 +24,8 @@ package struct PlacementComponent: RecordPersisting {
   private var coordinateAt: Duration?
   /// When a missing partition map is reported as a failure; nil while there is a map, or none is expected.
   private var noMapAt: Duration?
+  /// The coordinator that may have missed this member's answer to its map, and when it gets the answer again.
+  private var unanswered: (coordinator: NodeID, due: Duration)?
   /// This member's work as the coordinator; nil while another member coordinates.
   private var coordinator: PlacementCoordinator?
   /// All present and former members that may run placement, so that returning members are recognized.
@@ -42,6 +44,8 @@ package struct PlacementComponent: RecordPersisting {
   private var witnesses: Set<NodeID> = []
   /// The summary of the partitions in this member's record.
   private var summary: PartitionMapSummary?
+  /// Who has the partition map, as the engine was last told.
+  private var holders = MapHolders.unneeded
   /// The stores of this member; nil before this node is a member, and in clusters without stores.
   private var stores: StoreEngine?
   /// Tells from the partition maps when partitions move; nil when the observer does not want to hear of it.
@@ -73,6 +77,7 @@ package struct PlacementComponent: RecordPersisting {
     if stores == nil, configuration.hasStores {
       startStores(in: &context)
     }
+    tellHolders(in: &context)
     switch event {
     case .coordinatorChanged(let reign): follow(reign, in: &context)
     case .reaped(let member):
@@ -162,6 +167,10 @@ package struct PlacementComponent: RecordPersisting {
     guard outcome != .delivered else { return }
     stores?.undelivered(to: receiver, at: context.now)
     followStores(in: &context)
+    if unanswered == nil, context.seats != nil, members[receiver] != nil, register.isAuthor(receiver) {
+      unanswered = (receiver, context.now + Self.patience)
+      answerAgain(in: &context)
+    }
     guard coordinator != nil, context.peers.contains(receiver) else { return }
     register.missed(receiver)
     replan(after: Self.patience, in: &context)
@@ -176,7 +185,15 @@ package struct PlacementComponent: RecordPersisting {
     stores?.sweepCallers(at: context.now) { [members] in members[$0] != nil }
     followStores(in: &context)
     endRebalancing(in: &context)
+    answerAgain(in: &context)
     if coordinator != nil { coordinate(in: &context) } else { missMap(in: &context) }
+  }
+
+  private mutating func answerAgain(in context: inout ComponentContext) {
+    guard let (coordinator, due) = unanswered else { return }
+    if context.now < due { return wake(at: due, in: &context) }
+    unanswered = nil
+    register.answerAgain(coordinator, in: &context)
   }
 
   /// Does the coordinator's work when it is due.
@@ -215,9 +232,15 @@ package struct PlacementComponent: RecordPersisting {
     case nil: break
     }
     if register.hasDeferred { wake(at: context.now + Self.blankVoteInterval, in: &context) }
+    tellHolders(in: &context)
     guard register.watchAgreement(in: context) else { return }
     observer?.noteStall(register.isStalled)
     summarize(in: &context)
+  }
+
+  private mutating func tellHolders(in context: inout ComponentContext) {
+    let next = register.holders(in: context)
+    if exchange(&holders, with: next) != next { context.publish(next) }
   }
 
   // MARK: Planning partition maps as the coordinator

@@ -28,8 +28,7 @@ struct PartitionMapRegister {
   private struct Reign {
     /// The version of the latest map that this coordinator has made.
     var version: PlacementMap.Version
-    /// The voters at the beginning of the term. Votes may move before the map is found, but the new voters have had no
-    /// part in the earlier maps.
+    /// The voters at the beginning of the term. A later voter has had no part in the earlier maps.
     let electors: SeatHolders?
     /// Members that have answered the coordinator's latest message, this one included.
     var answers: Set<NodeID> = []
@@ -39,6 +38,8 @@ struct PartitionMapRegister {
     let claimsEnd: Duration
     /// Whether enough members have sent their partition maps. Only then does this coordinator change the map.
     var isReady = false
+    /// Whether the coordinator has waited for answers in vain, and has asked again.
+    var hasAskedAgain = false
     /// Whether a new partition map waits until most voters have it on disk.
     var isOffering = false
     /// Members that may have missed the latest partition map.
@@ -76,9 +77,11 @@ struct PartitionMapRegister {
   private var reign: Reign?
   /// Members that say that they run without placement. They get no messages, so they may be very many.
   private var outsiders: Set<NodeID> = []
-  /// The outsiders that are tie-breakers: they vote, but neither coordinate nor keep maps.
+  /// The outsiders that have the quorum setting. Any other one that has a vote was a server, and may have kept maps.
+  private var plainVoters: Set<NodeID> = []
+  /// The plain voters that are tie-breakers: they vote, but neither coordinate nor keep maps.
   private var tieBreakers: Set<NodeID> = []
-  /// The hashes of the names of tie-breakers, and of all members that may run placement.
+  /// The hashes of the names of plain voters, and of all members that may run placement.
   private var names: [NodeID: UInt64] = [:]
   /// The latest partition map is on this member's disk once the node's `writtenVersion` has reached this number.
   private var keptVersion: UInt64 = 0
@@ -129,6 +132,20 @@ struct PartitionMapRegister {
   /// any.
   var nextDeadline: Duration? { reign.flatMap { $0.isReady ? nil : $0.readingUntil } }
 
+  /// The members to which this coordinator may move votes.
+  func holders(in context: borrowing ComponentContext) -> MapHolders {
+    guard let reign, context.seats != nil else { return .only([]) }
+    if reign.isReady { return .only(isOfThisTerm ? reign.answers : []) }
+    return needsFurtherVoter(in: context) && !missesElectors(at: context.now) ? .unneeded : .only([])
+  }
+
+  /// Whether the living voters with placement are too few to agree on a map. That counts only once the other members have
+  /// had time to tell that a map exists.
+  private func needsFurtherVoter(in context: borrowing ComponentContext) -> Bool {
+    guard reign?.hasAskedAgain == true, let seats = context.seats else { return false }
+    return seats.living.count { !outsiders.contains($0) } < seats.majority
+  }
+
   /// Notes whether the members still agree on maps in time. Returns whether `isStalled` has changed.
   mutating func watchAgreement(in context: borrowing ComponentContext) -> Bool {
     // A member with a blank vote waits for its own acceptance, which says nothing about the coordinator.
@@ -153,8 +170,9 @@ struct PartitionMapRegister {
   /// Notes that a member runs without placement.
   mutating func exclude(_ member: Member) {
     outsiders.insert(member.id)
-    guard member.record.isTieBreaker else { return }
-    tieBreakers.insert(member.id)
+    guard member.record.hasQuorumSetting == true else { return }
+    plainVoters.insert(member.id)
+    if member.record.isTieBreaker { tieBreakers.insert(member.id) }
     noteName(of: member)
   }
 
@@ -164,6 +182,7 @@ struct PartitionMapRegister {
   /// Drops the notes on a member that has been removed from the member list.
   mutating func forget(_ member: NodeID) {
     outsiders.remove(member)
+    plainVoters.remove(member)
     tieBreakers.remove(member)
     names[member] = nil
     reign?.participants.remove(member)
@@ -220,24 +239,29 @@ struct PartitionMapRegister {
 
   /// Whether to delay the first partition map, because absent voters may have a later one than all living members. A
   /// voter that has lost its disk may have been part of the majority that had it.
-  func awaitsVoters(in context: borrowing ComponentContext) -> Bool {
-    guard let reign, !reign.isReady, let seats = context.seats, let turnout,
-      reign.lossEnd.map({ context.now < $0 }) ?? true
-    else { return false }
-    return seats.living.count(where: reign.answers.contains) >= seats.majority && !turnout.needsNoAbsentVoter
+  private func missesElectors(at now: Duration) -> Bool {
+    guard let reign, !reign.isReady, let turnout, reign.lossEnd.map({ now < $0 }) ?? true else { return false }
+    return !turnout.needsNoAbsentVoter
   }
 
-  /// How many of the voters that have elected this coordinator have sent it their maps; nil without a quorum, and in a
-  /// cluster that has had no map.
+  /// Whether absent voters are all that the first map waits for: the members that have answered could go on without them.
+  func awaitsVoters(in context: borrowing ComponentContext) -> Bool {
+    guard let reign, let seats = context.seats, missesElectors(at: context.now) else { return false }
+    return hasEnoughAnswers(in: context) || needsFurtherVoter(in: context) && reign.answers.count >= seats.majority
+  }
+
+  /// How many of the voters that have elected this coordinator have sent it their maps; nil without a quorum.
   private var turnout: Turnout? {
-    guard let reign, let electors = reign.electors, knowsOfMap else { return nil }
+    guard let reign, let electors = reign.electors else { return nil }
     func voters(among members: Set<NodeID>) -> Set<UInt64> {
       Set(members.compactMap { names[$0] }).intersection(electors.names)
     }
     // A tie-breaker was part of no majority for a map, unless it has been a server with replicas.
-    let bystanders = voters(among: tieBreakers).subtracting(latest.names.values.map { StableHash.hash(of: $0) })
+    // Where no member knows of a map, the voters without one are witnesses that there has been none.
+    let (mapless, blank) = knowsOfMap ? (tieBreakers, reign.blank) : (plainVoters, [])
+    let bystanders = voters(among: mapless).subtracting(latest.names.values.map { StableHash.hash(of: $0) })
     let present = voters(among: reign.answers).union(bystanders)
-    let witnesses = voters(among: reign.answers.subtracting(reign.blank)).union(bystanders)
+    let witnesses = voters(among: reign.answers.subtracting(blank)).union(bystanders)
     return Turnout(
       voters: electors.names.count, majority: electors.majority, present: present.count,
       blank: present.count - witnesses.count)
@@ -352,13 +376,22 @@ struct PartitionMapRegister {
       return holds ? use() : nil
     case .kept(let version):
       let isNew = reign?.participants.insert(sender).inserted == true
-      guard version == latest.version, reign?.isReady == true, reign?.isOffering == true else {
-        return isNew ? .mayChange : nil
-      }
+      guard version == latest.version, reign?.isReady == true else { return isNew ? .mayChange : nil }
       reign?.answers.insert(sender)
       return holdIfKept(in: &context) ?? (isNew ? .mayChange : nil)
     case .holds(let version): return version == latest.version && map.version < version ? use() : nil
     }
+  }
+
+  /// Whether a member has made the latest map that this one has.
+  func isAuthor(_ member: NodeID) -> Bool {
+    latest.version.isSameTerm(as: PlacementMap.Version(epoch: epoch, coordinator: member))
+  }
+
+  /// Tells the coordinator again that this member has its map. The map, or the move of a vote, may wait for that.
+  func answerAgain(_ coordinator: NodeID, in context: inout ComponentContext) {
+    guard isAuthor(coordinator), !context.hasBlankVote else { return }
+    context.send(PartitionMapMessage.kept(latest.version).bytes, to: coordinator)
   }
 
   /// Takes the offer that has waited while this member's vote was blank.
@@ -388,8 +421,9 @@ struct PartitionMapRegister {
     }
     guard let reign, !reign.isReady, context.now >= reign.readingUntil else { return nil }
     guard context.seats == nil || hasEnoughAnswers(in: context), !awaitsClaims(at: context.now),
-      !awaitsVoters(in: context)
+      !missesElectors(at: context.now)
     else {
+      self.reign?.hasAskedAgain = true
       ask(in: &context)
       return nil
     }
@@ -420,14 +454,15 @@ struct PartitionMapRegister {
     guard let reign else { return false }
     guard let seats = context.seats else { return peers(in: context).allSatisfy(reign.answers.contains) }
     let isKept = context.writtenVersion >= keptVersion
-    return seats.living.count { reign.answers.contains($0) && (isKept || $0 != context.nodeID) } >= seats.majority
+    return seats.counted.count { reign.answers.contains($0) && (isKept || $0 != context.nodeID) } >= seats.majority
   }
 
   private mutating func beginIfKnown(in context: borrowing ComponentContext) -> News? {
     guard reign?.isReady == false, reign?.foundingEnd == nil else { return nil }
     // Members without a vote are asked as well: most voters may have lost their disks, and the partition map with them.
     let haveAllAnswered = peers(in: context).allSatisfy { reign?.answers.contains($0) ?? false }
-    guard haveAllAnswered && hasEnoughAnswers(in: context), !awaitsClaims(at: context.now), !awaitsVoters(in: context)
+    guard haveAllAnswered && hasEnoughAnswers(in: context), !awaitsClaims(at: context.now),
+      !missesElectors(at: context.now)
     else { return nil }
     return becomeReady()
   }

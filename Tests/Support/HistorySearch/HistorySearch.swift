@@ -6,7 +6,7 @@ import Histories
 struct HistorySearch {
   private static let usage = """
     usage: HistorySearch HISTORY...                  play these, such as three/settled/stop-a,wipe-b, with their timelines
-           HistorySearch all STEPS [JOURNAL]         play all histories with this number of steps
+           HistorySearch all STEPS [SKIP] [JOURNAL]  play all histories with this number of steps, except the first SKIP
            HistorySearch random FIRST COUNT [JOURNAL]  play random histories of four to eight steps, from the seed FIRST on
     A journal gets a line for each history. A later run skips those that have passed.
     """
@@ -16,8 +16,9 @@ struct HistorySearch {
     let numbers = words.dropFirst().prefix { UInt64($0) != nil }.compactMap { UInt64($0) }
     let journal = words.dropFirst(1 + numbers.count).first
     let hasPassed: Bool
-    if words.first == "all", numbers.count == 1, (1...4).contains(numbers[0]) {
-      hasPassed = try await search(History.all(length: Int(numbers[0])), journal: journal)
+    if words.first == "all", (1...2).contains(numbers.count), (1...4).contains(numbers[0]) {
+      let histories = History.all(length: Int(numbers[0])).dropFirst(Int(clamping: numbers.dropFirst().first ?? 0))
+      hasPassed = try await search(Array(histories), journal: journal)
     } else if words.first == "random", numbers.count == 2 {
       hasPassed = try await search((0..<numbers[1]).map { .random(seed: numbers[0] &+ $0) }, journal: journal)
     } else if case let histories = words.compactMap(History.init), !words.isEmpty, histories.count == words.count {

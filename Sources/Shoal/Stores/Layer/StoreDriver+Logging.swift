@@ -90,7 +90,7 @@ extension StoreDriver {
         ])
     case .awaitsVoters:
       reporter.complain(
-        "stores wait for absent voters, since other voters have lost their disks; start them, or run shoal recover --accept-data-loss"
+        "stores wait for absent voters, since the others may lack the latest partition map; start them, or run shoal recover --accept-data-loss"
       )
     case .hotKey(let key):
       reporter.complain(
