@@ -78,8 +78,14 @@ final class Machines: @unchecked Sendable {
   var remembersCluster: Bool {
     site.machines.indices.contains { index in
       let machine = site.machines[index]
-      return machine.keepsData && !machine.isBlank && ledger.state.withLock { $0.joined.contains(index) }
+      return machine.keepsData && !machine.isBlank && !isDiscarded(index)
+        && ledger.state.withLock { $0.joined.contains(index) }
     }
+  }
+
+  /// Whether a machine is a namesake that is no member, so that `startAll` takes it away.
+  private func isDiscarded(_ index: Int) -> Bool {
+    site.machines[index].isNamesake && ledger.mesh(index)?.phase != .admitted
   }
 
   func noteHealth() { site.noteHealth() }
@@ -175,10 +181,7 @@ final class Machines: @unchecked Sendable {
       try await perform(Step(act: .stop, machine: machine.label))
       try await pending[index]?.value
     }
-    for (index, machine) in site.machines.enumerated()
-    where machine.isNamesake && ledger.mesh(index)?.phase != .admitted {
-      await cluster.crash(hosts[index])
-    }
+    for index in site.machines.indices where isDiscarded(index) { await cluster.crash(hosts[index]) }
     for (index, machine) in site.machines.enumerated() where machine.process == .down && !hasRunningNamesake(index) {
       try await perform(Step(act: .start, machine: machine.label))
     }
