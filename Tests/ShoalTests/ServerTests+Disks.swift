@@ -60,7 +60,8 @@ extension ServerTests {
       for _ in 3...4 { try await cluster.addMember { $0.seeds = Self.seeds([1]) } }
       try await cluster.run(for: .seconds(60))
       #expect(cluster[3].coordinator != nil && Self.voters(at: cluster[3]) == Self.servers)
-      #expect(cluster[3].health.level == .failing)
+      #expect(
+        cluster[3].health.level == .failing && !cluster.timeline.contains { $0.contains("placement is disabled") })
       #expect(cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }, "\(cluster[3].health)")
       if recovers {
         try await cluster[3].acceptDataLoss()

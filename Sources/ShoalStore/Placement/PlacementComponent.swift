@@ -214,7 +214,10 @@ package struct PlacementComponent: RecordPersisting {
     guard let due = noMapAt else { return }
     if context.now < due { return wake(at: due, in: &context) }
     noMapAt = nil
-    if map.version.epoch == 0, let coordinator = context.coordinator?.coordinator {
+    // A coordinator with placement waits for voters, which `isStalled` reports.
+    if map.version.epoch == 0, let coordinator = context.coordinator?.coordinator,
+      members[coordinator]?.runsPlacement != true
+    {
       observer?.fail(.noMap(coordinator: coordinator))
     }
   }
