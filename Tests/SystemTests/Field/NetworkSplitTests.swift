@@ -18,6 +18,8 @@ extension OutageFieldTests {
         try await startAgents(in: network)
         let before = try await commonTerm(in: network, at: Self.all)
         #expect(before.name == "host-0")
+        // A voter that has missed the first election makes up no majority until the coordinator has accepted its vote.
+        try await network.until("all are healthy") { Self.all.allSatisfy(network.isHealthy) }
 
         try network.separate(Self.minority)
         let meanwhile = try await commonTerm(in: network, at: Self.majority) { $0.epoch > before.epoch }
