@@ -177,7 +177,8 @@ struct VoterZones {
     guard spare.isRetiring else { return holders }
     let isNeeded =
       spare.fitness.contains(.placement) && holders.count { $0.fitness.contains(.placement) } < seats.majority
-    return isNeeded && !spare.isLeaving ? holders.filter { !$0.fitness.contains(.quorumSetting) } : []
+    let isOnlyDrained = !spare.isLeaving && spare.record.condition.impairments.isDisjoint(with: .ofMachine)
+    return isNeeded && isOnlyDrained ? holders.filter { !$0.fitness.contains(.quorumSetting) } : []
   }
 
   /// Whether a living voter lacks placement or the quorum setting, which a spare has.

@@ -90,7 +90,7 @@ extension StoreDriver {
         ])
     case .awaitsVoters:
       reporter.complain(
-        "stores wait for absent voters, since the others may lack the latest partition map; start them, or run shoal recover --accept-data-loss"
+        "stores wait for absent voters or voters without placement, which may have the latest partition map; start them with --copies, or run shoal recover --accept-data-loss"
       )
     case .hotKey(let key):
       reporter.complain(
