@@ -77,7 +77,7 @@ struct PartitionMapRegister {
   private var reign: Reign?
   /// Members that say that they run without placement. They get no messages, so they may be very many.
   private var outsiders: Set<NodeID> = []
-  /// The outsiders that have the quorum setting. Any other one that has a vote was a server, and may have kept maps.
+  /// The outsiders that have the quorum setting. A voter without that setting was a server, and may have kept maps.
   private var plainVoters: Set<NodeID> = []
   /// The plain voters that are tie-breakers: they vote, but neither coordinate nor keep maps.
   private var tieBreakers: Set<NodeID> = []
