@@ -45,10 +45,44 @@ extension ServerTests {
   }
 
   @Test(
-    "new servers that former servers elect as workers wait for the absent voter, or for an operator",
-    arguments: [false, true])
-  func newServersBesideWorkers(recovers: Bool) async throws {
-    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+    "new servers bring the first stores to a cluster whose voters have become workers",
+    arguments: [2, 3])
+  func firstStores(workerCount: Int) async throws {
+    try await TestCluster.run(members: 3) {
+      ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
+    } test: { cluster in
+      try await cluster.wait { cluster.members.allSatisfy { $0.health.level == .well } }
+      if workerCount == 2 { await cluster.crash(0) }
+      for number in 3 - workerCount..<3 {
+        try await cluster.restart(number) {
+          Self.declared(&$0)
+          $0.coordination.quorum = .none
+          $0.seeds = Self.seeds([number == 2 ? 1 : 2])
+        }
+      }
+      for _ in 3...5 {
+        try await cluster.addMember {
+          var placement = PlacementConfiguration()
+          (placement.copies, placement.partitions, placement.storeMemoryLimit) = (3, 4, 1 << 24)
+          ($0.placement, $0.coordination.role, $0.seeds) = (placement, .server, Self.seeds([1]))
+        }
+      }
+      try await cluster.run(for: .seconds(60))
+      try await cluster[3].store("s", of: Int.self).set("k", 1)
+      #expect(cluster[3].placement.map.unacknowledgedLosses == [])
+    }
+  }
+
+  enum EndOfWait: CaseIterable { case voterReturns, operatorRecovers, timePasses }
+
+  @Test(
+    "new servers that former servers elect as workers wait for the absent voter, an operator or lostPartitionWait",
+    arguments: EndOfWait.allCases)
+  func newServersBesideWorkers(end: EndOfWait) async throws {
+    try await TestCluster.run(members: 3) {
+      Self.server(&$0)
+      $0.placement?.lostPartitionWait = .seconds(200)
+    } test: { cluster in
       try await cluster[0].store("s", of: Int.self).set("k", 1)
       try await cluster.restart(1, configure: Self.declared)
       try await cluster.run(for: .seconds(5))
@@ -63,13 +97,15 @@ extension ServerTests {
       #expect(
         cluster[3].health.level == .failing && !cluster.timeline.contains { $0.contains("placement is disabled") })
       #expect(cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }, "\(cluster[3].health)")
-      if recovers {
-        try await cluster[3].acceptDataLoss()
-      } else {
-        for number in 0..<3 { try await cluster.restart(number) { $0.seeds = Self.seeds([3]) } }
+      switch end {
+      case .voterReturns: for number in 0..<3 { try await cluster.restart(number) { $0.seeds = Self.seeds([3]) } }
+      case .operatorRecovers: try await cluster[3].acceptDataLoss()
+      case .timePasses: try await cluster.run(for: .seconds(140))
       }
       try await cluster.run(for: .seconds(60))
-      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == (recovers ? nil : 1))
+      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == (end == .voterReturns ? 1 : nil))
+      let isLossReported = cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }
+      if end == .timePasses { #expect(isLossReported, "\(cluster[3].health)") }
     }
   }
 

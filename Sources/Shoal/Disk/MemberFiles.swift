@@ -67,6 +67,13 @@ final class MemberFiles: @unchecked Sendable {
     return states
   }
 
+  /// Whether a member may have had a partition map. An empty state file may replace a disk that had one.
+  static func mayHaveHadMap(_ file: StateFile, on disk: any StateFileSystem) -> Bool {
+    guard !file.memory.isBlank, file.memory.storesEpoch == nil else { return true }
+    let path = path(of: PartitionMapSummary.componentName, beside: file.path)
+    do { return try disk.read(path, limit: 0) != nil } catch { return true }
+  }
+
   /// Gives each component the records of its log. Returns the open logs by component name.
   static func restoreLogs(
     of components: inout [any Component], beside stateFile: String, from disk: any StateFileSystem

@@ -67,6 +67,7 @@ final class EngineDriver: @unchecked Sendable {
       stateFile = file
       drain = try DrainNote.load(of: configuration.name, beside: file.path, from: runtime.disk)
       identity.isDrained = drain != nil
+      identity.neverHadMap = identity.lacksPlacement && !MemberFiles.mayHaveHadMap(file, on: runtime.disk)
       states = try MemberFiles.load(&components, beside: file.path, records: records, from: runtime.disk)
       logs = try MemberFiles.restoreLogs(of: &components, beside: file.path, from: runtime.disk)
     }

@@ -7,6 +7,9 @@
 /// coordinator ── firstEpoch ─▶ members without placement     they have seen stores in an earlier epoch
 /// coordinator ◀── hadStores ── a few of them                 it reports all partitions as restarted
 /// ```
+///
+/// A new coordinator without a map waits for the voters that may have one. A worker that has a vote ends that wait with
+/// `neverHadMap`, so that a cluster can get its first stores from new servers.
 struct PartitionSummaryPublisher {
   /// About how many members report earlier stores in one probe period.
   private static let reportersPerPeriod = 8
@@ -17,6 +20,8 @@ struct PartitionSummaryPublisher {
   private(set) var storesEpoch: UInt64?
   /// The latest coordinator of these stores.
   private var coordinator = NodeID.unknown
+  /// Whether this member is a worker that has neither had a partition map nor seen stores.
+  var neverHadMap = false
 
   init(storesEpoch: UInt64?) { self.storesEpoch = storesEpoch }
 
@@ -38,6 +43,7 @@ struct PartitionSummaryPublisher {
       // Two clusters that merge lose nothing. The former coordinator then steps down, which shows that it still runs.
       guard context.members.record(former).reign == nil else { return }
     }
+    neverHadMap = false
     (own, coordinator, storesEpoch) = (nil, reign.coordinator, max(storesEpoch ?? reign.epoch, summary.firstEpoch))
   }
 
@@ -56,6 +62,7 @@ extension Coordination {
 
   /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
   mutating func watchPartitions(in context: inout EngineContext) {
+    if partitions.neverHadMap { partitions.own = hasVote(in: context) ? PartitionMapSummary(.neverHadMap) : nil }
     let before = partitions.storesEpoch
     partitions.follow(reign, in: &context)
     if partitions.storesEpoch != before, context.settings.remembers { remember(in: &context) }

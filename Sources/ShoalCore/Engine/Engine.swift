@@ -96,6 +96,7 @@ package struct Engine: ~Copyable {
       memory: memory, hasQuorum: settings.quorum != .none, remembers: settings.remembers,
       abstainsUntil: instant + CoordinatorLease.promise(max(settings.leaseTime, memory?.leaseTime ?? 0)),
       wallMilliseconds: now.wallMilliseconds)
+    coordination.partitions.neverHadMap = identity.neverHadMap && settings.quorum == .none
     if let memory {
       context.members.remember(epoch: max(memory.highestEpoch, memory.grantedEpoch, memory.followedEpoch))
     }

@@ -18,6 +18,8 @@ package struct LocalMemberInfo: Sendable {
   package var takesAES: Bool
   /// Whether to tell other members that this one runs without placement. Default false.
   package var lacksPlacement: Bool
+  /// Whether this member runs without placement, and its files show that it has never had a partition map.
+  package var neverHadMap = false
   /// See `MemberRecord.placementSettings`. Default nil.
   package var placementSettings: UInt64?
   /// The member's certificate and the signed key of its process, as its record holds them. Default nil: no identity.

@@ -20,7 +20,12 @@ package struct PartitionMapSummary: Equatable, Sendable {
     package static let restarted = Flags(rawValue: 1 << 3)
     /// Set only by a member without placement: the cluster had stores before `firstEpoch` of the coordinator's summary.
     package static let hadStores = Flags(rawValue: 1 << 4)
+    /// Set only by a voter without placement: it has never had a partition map, nor seen stores.
+    package static let neverHadMap = Flags(rawValue: 1 << 5)
   }
+
+  /// The name of the component that keeps the partition map. Its file stays when a member starts without placement.
+  package static let componentName = "shoal.placement"
 
   package var flags: Flags
   /// The epoch in which the stores started empty, as in a new cluster; 0 if that is not known, or was a loss.

@@ -6,7 +6,7 @@ package import ShoalCore
 /// members join and leave, copies are made ─▶ coordinator plans ─▶ register: all agree ─▶ all use the map, targets copy
 /// ```
 package struct PlacementComponent: RecordPersisting {
-  package static let name = "shoal.placement"
+  package static let name = PartitionMapSummary.componentName
   /// Time for which changes among members are collected, so that they lead to one new partition map.
   private static let gathering = Duration.milliseconds(10)
   /// Delay before the partition map, or the answer to it, is sent again to a member that a message has not reached.

@@ -77,7 +77,8 @@ struct PartitionMapRegister {
   private var reign: Reign?
   /// Members that say that they run without placement. They get no messages, so they may be very many.
   private var outsiders: Set<NodeID> = []
-  /// The outsiders that have the quorum setting. A voter without that setting was a server, and may have kept maps.
+  /// The outsiders that have the quorum setting, or say that they have never had a map. Any other voter without placement
+  /// was a server, and may have kept maps.
   private var plainVoters: Set<NodeID> = []
   /// The plain voters that are tie-breakers: they vote, but neither coordinate nor keep maps.
   private var tieBreakers: Set<NodeID> = []
@@ -170,7 +171,10 @@ struct PartitionMapRegister {
   /// Notes that a member runs without placement.
   mutating func exclude(_ member: Member) {
     outsiders.insert(member.id)
-    guard member.record.hasQuorumSetting == true else { return }
+    plainVoters.remove(member.id)
+    guard member.record.hasQuorumSetting == true || member.partitions?.flags.contains(.neverHadMap) == true else {
+      return
+    }
     plainVoters.insert(member.id)
     if member.record.isTieBreaker { tieBreakers.insert(member.id) }
     noteName(of: member)
