@@ -37,7 +37,8 @@ package struct DetachedMemberFiles {
       }
     }
     if let store, FileManager.default.fileExists(atPath: store) {
-      try move([store + "-wal", store + "-wal.stale", store + "-shm", store], to: store + suffix)
+      let staleLogs = disk.files(beginningWith: store + "-wal.stale")
+      try move(staleLogs + [store + "-wal", store + "-shm", store], to: store + suffix)
     }
     try move(Self.files(beside: path) + [path], to: path + suffix)
   }

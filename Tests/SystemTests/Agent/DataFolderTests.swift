@@ -59,18 +59,20 @@ import Testing
     }
   }
 
-  @Test("config check and detach say what is wrong with a data folder")
+  @Test("config check and detach say what is wrong with a data folder, and detach moves all stale logs")
   func advice() async throws {
     try await withFolder { folder in
       let script = """
         echo 'data-dir: log/data' > agent.yaml
         for words in 'config check agent.yaml' 'detach --data-dir data/'; do $0 $words 2>&1; done
         kill $!; wait $!
+        touch data/entries-wal.stale data/entries-wal.stale.2
         for turn in 1 2; do $0 detach --data-dir data/ 2>&1; done
+        ls data/entries+detached-* | grep -c stale | sed 's/$/ logs moved/'
         exit
         """
       let text = try await run(script, files: "--data-dir data", in: folder).text
-      for advice in ["log is a file; name a folder", "stop that agent first", "detached already"] {
+      for advice in ["log is a file; name a folder", "stop that agent first", "detached already", "2 logs moved"] {
         #expect(text.contains(advice) && !text.contains("//"), "\(text)")
       }
     }
