@@ -73,6 +73,35 @@ extension ServerTests {
     }
   }
 
+  /// Crashes the server 0, restarts the voters 2 and 1 as workers, and adds the servers 3 and 4.
+  private static func expectWaitOfNewServers(in cluster: TestCluster) async throws {
+    await cluster.crash(0)
+    for number in [2, 1] {
+      try await cluster.run(for: .seconds(5))
+      try await cluster.restart(number) {
+        declared(&$0)
+        $0.seeds = seeds([3 - number])
+      }
+    }
+    for _ in 3...4 { try await cluster.addMember { $0.seeds = seeds([1]) } }
+    try await cluster.run(for: .seconds(60))
+    #expect(cluster[3].coordinator != nil && voters(at: cluster[3]) == servers)
+    #expect(cluster[3].health.level == .failing && !cluster.timeline.contains { $0.contains("placement is disabled") })
+    #expect(cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }, "\(cluster[3].health)")
+  }
+
+  @Test("workers that have replaced the disks of servers do not deny the stores after a restart")
+  func workersWithNewDisks() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      for number in 1...2 {
+        try await cluster.restart(number, keepingDisk: false, configure: Self.declared)
+        try await cluster.run(for: .seconds(20))
+      }
+      try await Self.expectWaitOfNewServers(in: cluster)
+    }
+  }
+
   enum EndOfWait: CaseIterable { case voterReturns, operatorRecovers, timePasses }
 
   @Test(
@@ -86,17 +115,7 @@ extension ServerTests {
       try await cluster[0].store("s", of: Int.self).set("k", 1)
       try await cluster.restart(1, configure: Self.declared)
       try await cluster.run(for: .seconds(5))
-      await cluster.crash(0)
-      try await cluster.restart(2) {
-        Self.declared(&$0)
-        $0.seeds = Self.seeds([1])
-      }
-      for _ in 3...4 { try await cluster.addMember { $0.seeds = Self.seeds([1]) } }
-      try await cluster.run(for: .seconds(60))
-      #expect(cluster[3].coordinator != nil && Self.voters(at: cluster[3]) == Self.servers)
-      #expect(
-        cluster[3].health.level == .failing && !cluster.timeline.contains { $0.contains("placement is disabled") })
-      #expect(cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }, "\(cluster[3].health)")
+      try await Self.expectWaitOfNewServers(in: cluster)
       switch end {
       case .voterReturns: for number in 0..<3 { try await cluster.restart(number) { $0.seeds = Self.seeds([3]) } }
       case .operatorRecovers: try await cluster[3].acceptDataLoss()
@@ -104,8 +123,7 @@ extension ServerTests {
       }
       try await cluster.run(for: .seconds(60))
       #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == (end == .voterReturns ? 1 : nil))
-      let isLossReported = cluster[3].health.findings.contains { $0.remedy.contains("shoal recover") }
-      if end == .timePasses { #expect(isLossReported, "\(cluster[3].health)") }
+      if end == .timePasses { #expect(cluster[3].placement.map.unacknowledgedLosses.count == 16) }
     }
   }
 

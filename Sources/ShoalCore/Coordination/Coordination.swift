@@ -40,7 +40,8 @@ struct Coordination {
   ///   - remembers: whether this member has a state file.
   init(memory: DurableVoteState?, hasQuorum: Bool, remembers: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
     votes = Votes(memory: memory, hasQuorum: hasQuorum, remembers: remembers, abstainsUntil: abstainsUntil)
-    partitions = PartitionSummaryPublisher(storesEpoch: hasQuorum ? memory?.storesEpoch : nil)
+    partitions = PartitionSummaryPublisher(
+      storesEpoch: hasQuorum ? memory?.storesEpoch : nil, knowsOfMap: memory?.knowsOfMap ?? false)
     terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
   }
 

@@ -273,10 +273,12 @@ struct PartitionMapRegister {
 
   /// Goes on from the latest map that this coordinator has found.
   private mutating func becomeReady() -> News {
-    let mayBeOutdated = turnout.map { !$0.knowsEveryDecision } ?? false
     reign?.isReady = true
-    // Without disks, a restart looks like a lost disk. Without any map, the claims of members tell what is lost.
-    return mayBeOutdated && keepsEntriesOnDisk && latest.version.epoch > 0 ? .mayBeOutdated : .mayChange
+    // Without disks, a restart looks like a lost disk.
+    guard keepsEntriesOnDisk, turnout?.knowsEveryDecision == false else { return .mayChange }
+    // Without any map, the claims of members tell what is lost.
+    noteMissedMap()
+    return latest.version.epoch > 0 ? .mayBeOutdated : .mayChange
   }
 
   /// Ends the wait for absent voters, as an operator has asked.
