@@ -70,7 +70,7 @@ final class MemberFiles: @unchecked Sendable {
   /// Whether a member may have had a partition map. An empty state file may replace a disk that had one, and a
   /// state file of release 0.6 does not tell.
   static func mayHaveHadMap(_ file: StateFile, on disk: any StateFileSystem) -> Bool {
-    guard !file.memory.isBlank, !file.memory.knowsOfMap else { return true }
+    guard !file.memory.isBlank, !file.memory.mayHaveHadMap else { return true }
     let path = path(of: PartitionMapSummary.componentName, beside: file.path)
     do { return try disk.read(path, limit: 0) != nil } catch { return true }
   }

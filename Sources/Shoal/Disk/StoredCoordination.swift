@@ -25,7 +25,7 @@ struct StoredCoordination: Codable {
   /// An epoch in which the cluster had stores, at a member without placement.
   var storesEpoch: UInt64?
   /// True once a process with this file has run placement or seen stores. Releases before 0.7 ignore and drop it.
-  var knowsOfMap: Bool?
+  var mayHaveHadMap: Bool?
   /// The names of the voters, for reports. Releases before 0.6 ignore and drop them.
   var voters: [String]?
   /// True while the file may lack votes that were given under its name. Releases before 0.7 ignore and drop it.
@@ -74,7 +74,7 @@ struct StoredCoordination: Codable {
     (clusterUID, origin) = (memory.cluster?.description, memory.origin.map { String($0, radix: 16) })
     (storesEpoch, voters) = (memory.storesEpoch, memory.voterNames.isEmpty ? nil : memory.voterNames)
     blank = memory.isBlank ? true : nil
-    knowsOfMap = memory.knowsOfMap ? true : nil
+    mayHaveHadMap = memory.mayHaveHadMap ? true : nil
     voteOwners = memory.owners.entries.isEmpty ? nil : memory.owners.entries
     history = memory.history.map { past in
       Entry(
@@ -92,7 +92,7 @@ struct StoredCoordination: Codable {
     memory.followedEpoch = followedEpoch
     memory.hasQuorum = quorum != 0
     memory.isBlank = blank ?? false
-    memory.knowsOfMap = knowsOfMap ?? (storesEpoch != nil)
+    memory.mayHaveHadMap = mayHaveHadMap ?? (storesEpoch != nil)
     guard voteOwners?.count ?? 0 <= Quorum.seatLimit else { return nil }
     memory.owners = VoteOwners(voteOwners ?? [])
     memory.leaseTime = .milliseconds(min(lease ?? 0, 60_000))

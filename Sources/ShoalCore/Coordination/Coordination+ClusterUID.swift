@@ -84,7 +84,9 @@ extension Coordination {
   /// Makes this worker a member of another cluster. Its record says so at once, so that the former cluster refuses it.
   mutating func move(to uid: ClusterUID, in context: inout EngineContext) {
     votes.forgetList()
-    (partitions, isNewcomer) = (PartitionSummaryPublisher(storesEpoch: nil, knowsOfMap: partitions.knowsOfMap), true)
+    (partitions, isNewcomer) = (
+      PartitionSummaryPublisher(storesEpoch: nil, mayHaveHadMap: partitions.mayHaveHadMap), true
+    )
     context.cluster = ClusterUIDGuard()
     adopt(uid, in: &context)
     let me = context.members.me

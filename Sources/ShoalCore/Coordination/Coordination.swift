@@ -41,7 +41,7 @@ struct Coordination {
   init(memory: DurableVoteState?, hasQuorum: Bool, remembers: Bool, abstainsUntil: Instant, wallMilliseconds: UInt64) {
     votes = Votes(memory: memory, hasQuorum: hasQuorum, remembers: remembers, abstainsUntil: abstainsUntil)
     partitions = PartitionSummaryPublisher(
-      storesEpoch: hasQuorum ? memory?.storesEpoch : nil, knowsOfMap: memory?.knowsOfMap ?? false)
+      storesEpoch: hasQuorum ? memory?.storesEpoch : nil, mayHaveHadMap: memory?.mayHaveHadMap ?? false)
     terms = TermHistory(memory: memory, wallMilliseconds: wallMilliseconds)
   }
 

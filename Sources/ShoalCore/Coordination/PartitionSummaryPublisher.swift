@@ -20,14 +20,14 @@ struct PartitionSummaryPublisher {
   private(set) var storesEpoch: UInt64?
   /// The latest coordinator of these stores.
   private var coordinator = NodeID.unknown
-  /// See `DurableVoteState.knowsOfMap`. Unlike `storesEpoch`, it lasts through the restart of a worker.
-  private(set) var knowsOfMap: Bool
+  /// See `DurableVoteState.mayHaveHadMap`. Unlike `storesEpoch`, it lasts through the restart of a worker.
+  private(set) var mayHaveHadMap: Bool
   /// Whether this member is a worker that has neither had a partition map nor seen stores.
   var neverHadMap = false
 
-  init(storesEpoch: UInt64?, knowsOfMap: Bool) {
+  init(storesEpoch: UInt64?, mayHaveHadMap: Bool) {
     self.storesEpoch = storesEpoch
-    self.knowsOfMap = knowsOfMap
+    self.mayHaveHadMap = mayHaveHadMap
   }
 
   /// Compares the coordinator's summary with what this member has seen before. Called once a probe period.
@@ -48,7 +48,7 @@ struct PartitionSummaryPublisher {
       // Two clusters that merge lose nothing. The former coordinator then steps down, which shows that it still runs.
       guard context.members.record(former).reign == nil else { return }
     }
-    (knowsOfMap, neverHadMap) = (true, false)
+    (mayHaveHadMap, neverHadMap) = (true, false)
     (own, coordinator, storesEpoch) = (nil, reign.coordinator, max(storesEpoch ?? reign.epoch, summary.firstEpoch))
   }
 

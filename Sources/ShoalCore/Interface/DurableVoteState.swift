@@ -25,7 +25,7 @@ package struct DurableVoteState: Sendable, Equatable {
   /// An epoch in which the cluster had stores. Only members without placement keep it.
   package var storesEpoch: UInt64?
   /// Whether any process with this state has run placement or seen stores.
-  package var knowsOfMap = false
+  package var mayHaveHadMap = false
   /// Lease time of the coordinator for which this member voted last.
   package var leaseTime: Nanoseconds = 0
   /// The latest coordinators, oldest first; at most 64.
