@@ -198,9 +198,10 @@ import Testing
 
   @Test("an interrupted comparison prints the variants that are finished")
   func interrupted() async throws {
-    // The second variant takes minutes. The command says so only once that variant runs.
+    // The second variant takes minutes. Its estimate ends with "more.", and its lines of progress name it.
     let script = """
-      "$0" converge --nodes 5,1000 --runs 200 2>"$1/errors" & until grep -q 'This takes about' "$1/errors"; do sleep 0.1; done
+      "$0" converge --nodes 5,1000 --runs 200 2>"$1/errors" &
+      until grep -qsE 'more[.]$|variant 2 of 2' "$1/errors"; do sleep 0.1; done
       kill -TERM $!; wait $!
       """
     try await withFolder { folder in
