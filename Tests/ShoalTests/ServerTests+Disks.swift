@@ -46,8 +46,8 @@ extension ServerTests {
 
   @Test(
     "new servers bring the first stores to a cluster whose voters have become workers",
-    arguments: [2, 3])
-  func firstStores(workerCount: Int) async throws {
+    arguments: [2, 3], Array(stride(from: 0, to: 6000, by: 200)))
+  func firstStores(workerCount: Int, millisecondsApart: Int) async throws {
     try await TestCluster.run(members: 3) {
       ($0.coordination.quorum, $0.placement) = (.expectedSize(3), nil)
     } test: { cluster in
@@ -66,6 +66,7 @@ extension ServerTests {
           (placement.copies, placement.partitions, placement.storeMemoryLimit) = (3, 4, 1 << 24)
           ($0.placement, $0.coordination.role, $0.seeds) = (placement, .server, Self.seeds([1]))
         }
+        try await cluster.run(for: .milliseconds(millisecondsApart))
       }
       try await cluster.run(for: .seconds(60))
       try await cluster[3].store("s", of: Int.self).set("k", 1)
@@ -102,6 +103,48 @@ extension ServerTests {
     }
   }
 
+  @Test("workers that have got empty disks during the wait of new servers do not deny the stores after a restart")
+  func workersWithNewDisksDuringWait() async throws {
+    try await TestCluster.run(members: 3, configure: Self.server) { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      try await Self.expectWaitOfNewServers(in: cluster)
+      try await cluster.restart(0) {
+        Self.declared(&$0)
+        $0.seeds = Self.seeds([3])
+      }
+      for number in 1...2 {
+        for keepsDisk in [false, true] {
+          try await cluster.run(for: .seconds(20))
+          try await cluster.restart(number, keepingDisk: keepsDisk)
+        }
+      }
+      try await cluster.run(for: .seconds(60))
+      #expect(cluster[3].health.level == .failing)
+      for number in 0..<3 { try await cluster.restart(number) { $0.seeds = Self.seeds([3]) } }
+      try await cluster.run(for: .seconds(60))
+      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == 1)
+    }
+  }
+
+  @Test("old entries without a map are reported as a loss when the wait for the other voters ends")
+  func oldEntriesWithoutMap() async throws {
+    try await TestCluster.run(members: 3) {
+      Self.server(&$0)
+      $0.placement?.lostPartitionWait = .seconds(200)
+    } test: { cluster in
+      try await cluster[0].store("s", of: Int.self).set("k", 1)
+      await cluster.crash(0)
+      try await cluster.run(for: .seconds(20))
+      try await cluster[1].store("s", of: Int.self).set("k", 2)
+      try await Self.expectWaitOfNewServers(in: cluster)
+      // The map lies beside the state file, so another path loses it, and keeps the entries.
+      try await cluster.restart(0) { ($0.stateFile, $0.seeds) = ("other", Self.seeds([3])) }
+      try await cluster.run(for: .seconds(200))
+      #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == 1)
+      #expect(cluster[3].placement.map.unacknowledgedLosses.count == 16)
+    }
+  }
+
   enum EndOfWait: CaseIterable { case voterReturns, operatorRecovers, timePasses }
 
   @Test(
@@ -123,7 +166,7 @@ extension ServerTests {
       }
       try await cluster.run(for: .seconds(60))
       #expect(try await cluster[3].store("s", of: Int.self).get("k")?.value == (end == .voterReturns ? 1 : nil))
-      if end == .timePasses { #expect(cluster[3].placement.map.unacknowledgedLosses.count == 16) }
+      if end != .voterReturns { #expect(cluster[3].placement.map.unacknowledgedLosses.count == 16) }
     }
   }
 

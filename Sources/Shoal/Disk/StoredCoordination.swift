@@ -24,7 +24,7 @@ struct StoredCoordination: Codable {
   var origin: String?
   /// An epoch in which the cluster had stores, at a member without placement.
   var storesEpoch: UInt64?
-  /// True once a process with this file has run placement or seen stores. Releases before 0.7 ignore and drop it.
+  /// See `DurableVoteState.mayHaveHadMap`. Releases before 0.7 ignore and drop it.
   var mayHaveHadMap: Bool?
   /// The names of the voters, for reports. Releases before 0.6 ignore and drop them.
   var voters: [String]?

@@ -129,7 +129,7 @@ extension Coordination {
     if context.settings.keepsClusterUID, votes.list != nil { memory.cluster = context.cluster.uid }
     // Without a UID, the next process may join another cluster, whose stores have lost nothing.
     if memory.cluster != nil { memory.storesEpoch = partitions.storesEpoch }
-    memory.mayHaveHadMap = partitions.mayHaveHadMap || context.members.me.runsPlacement
+    memory.mayHaveHadMap = partitions.mayHaveHadMap || context.members.me.runsPlacement || votes.hasInheritedVote
     memory.origin = context.members.me.origin
     memory.history = terms.history.reigns
     // Terms that this member has followed without a quorum must not count as terms of its quorum after a restart.

@@ -67,7 +67,8 @@ extension Coordination {
 
   /// Follows the coordinator's summary of the partitions, and saves what a restart must not lose.
   mutating func watchPartitions(in context: inout EngineContext) {
-    if partitions.neverHadMap { partitions.own = hasVote(in: context) ? PartitionMapSummary(.neverHadMap) : nil }
+    // The statement stays when the vote moves, because the coordinator waits for the voters that have elected it.
+    if partitions.neverHadMap, hasVote(in: context) { partitions.own = PartitionMapSummary(.neverHadMap) }
     let before = partitions.storesEpoch
     partitions.follow(reign, in: &context)
     if partitions.storesEpoch != before, context.settings.remembers { remember(in: &context) }

@@ -33,6 +33,8 @@ struct Votes {
   /// Always `counts` without a state file, because such a member forgets its votes at each restart.
   private var standing: Standing
   private(set) var owners: VoteOwners
+  /// Whether this process has accepted a vote that another state file may have had.
+  private(set) var hasInheritedVote = false
   /// Whether this member has a state file.
   private let remembers: Bool
   /// The epoch of the latest followed coordinator, if its list of voters lacks this member; otherwise 0.
@@ -119,6 +121,7 @@ struct Votes {
   mutating func grant(_ request: LeaseRequest, to claimant: NodeID, as me: MemberRecord, now: Instant) -> Bool {
     let (wasBlank, formerOwner) = (grantsAsBlank, owners[me.nameHash])
     noteChange(from: list, to: request.seats, as: me.nameHash)
+    let mayInherit = standing == .blank
     let hasNews = owners.merge(request.owners ?? VoteOwners(), for: request.seats)
     if request.owners == nil {
       // A coordinator that transfers no votes counts each grant, so waiting would protect nothing.
@@ -126,6 +129,7 @@ struct Votes {
     } else if let owner = owners[me.nameHash], owner != formerOwner {
       standing = remembers && owner.origin != me.origin ? .blank : .counts
     }
+    if mayInherit, standing == .counts { hasInheritedVote = true }
     if claimant != me.id, request.owners != nil { noteOwners(owners, as: me) }
     return own.grant(request, to: claimant, now: now) || hasNews || grantsAsBlank != wasBlank
   }

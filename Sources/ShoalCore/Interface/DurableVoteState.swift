@@ -24,7 +24,7 @@ package struct DurableVoteState: Sendable, Equatable {
   package var origin: UInt64?
   /// An epoch in which the cluster had stores. Only members without placement keep it.
   package var storesEpoch: UInt64?
-  /// Whether any process with this state has run placement or seen stores.
+  /// Whether any process with this state has run placement, seen stores, or inherited the vote of another state file.
   package var mayHaveHadMap = false
   /// Lease time of the coordinator for which this member voted last.
   package var leaseTime: Nanoseconds = 0

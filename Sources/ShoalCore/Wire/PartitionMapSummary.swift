@@ -20,7 +20,7 @@ package struct PartitionMapSummary: Equatable, Sendable {
     package static let restarted = Flags(rawValue: 1 << 3)
     /// Set only by a member without placement: the cluster had stores before `firstEpoch` of the coordinator's summary.
     package static let hadStores = Flags(rawValue: 1 << 4)
-    /// Set only by a voter without placement: it has never had a partition map, nor seen stores.
+    /// Set only by a present or former voter without placement: it has never had a partition map, nor seen stores.
     package static let neverHadMap = Flags(rawValue: 1 << 5)
   }
 

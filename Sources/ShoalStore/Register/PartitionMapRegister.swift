@@ -276,9 +276,10 @@ struct PartitionMapRegister {
     reign?.isReady = true
     // Without disks, a restart looks like a lost disk.
     guard keepsEntriesOnDisk, turnout?.knowsEveryDecision == false else { return .mayChange }
-    // Without any map, the claims of members tell what is lost.
+    // If no voter is absent and none has a map, the claims of members tell what is lost.
+    let claimsTell = latest.version.epoch == 0 && turnout?.needsNoAbsentVoter == true
     noteMissedMap()
-    return latest.version.epoch > 0 ? .mayBeOutdated : .mayChange
+    return claimsTell ? .mayChange : .mayBeOutdated
   }
 
   /// Ends the wait for absent voters, as an operator has asked.
