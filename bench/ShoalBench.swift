@@ -24,14 +24,16 @@ package struct ShoalBench: ParsableCommand {
       CommandGroup(
         name: "More",
         subcommands: [
-          Coordinator.self, Split.self, Outage.self, Pause.self, Isolate.self, Leave.self, Churn.self, Steady.self,
+          Coordinator.self, Split.self, Outage.self, Pause.self, Isolate.self, Tiers.self, Leave.self, Churn.self,
+          Steady.self,
           Metadata.self, Anomaly.self, Rapid.self, ReportCommand.self,
         ]),
       CommandGroup(
         name: "Shoal's own benchmark",
         subcommands: [
           TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self, CompareCommand.self,
-          ViewsCommand.self, LifeguardCommand.self, DiagnoseCommand.self, IdentitiesCommand.self, CRDTCommand.self,
+          ViewsCommand.self, LifeguardCommand.self, BusyCommand.self, DiagnoseCommand.self, IdentitiesCommand.self,
+          CRDTCommand.self,
           BuildCommand.self, MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self,
           PlacementCommand.self, StoreCommand.self, APICommand.self, ActorCommand.self, AgentsCommand.self,
           SimCommand.self,
@@ -41,7 +43,7 @@ package struct ShoalBench: ParsableCommand {
 
   static let scenarios: [any ParsableCommand.Type] = [
     Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self, Split.self,
-    Churn.self, Pause.self, Isolate.self, Outage.self, Anomaly.self, Rapid.self, RunFile.self,
+    Churn.self, Pause.self, Isolate.self, Tiers.self, Outage.self, Anomaly.self, Rapid.self, RunFile.self,
   ]
 
   package init() {}

@@ -2,8 +2,8 @@
 extension Chart {
   private static let (width, left, right, plotHeight) = (800.0, 64.0, 764.0, 240.0)
   /// Colours that stay apart for colour-blind readers, on light and dark ground (Okabe and Ito, 2008).
-  private static let colours = ["#0b84d0", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#8a8a8a"]
-  private static let style = """
+  static let colours = ["#0b84d0", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#8a8a8a"]
+  static let style = """
     .chart { font: 14px system-ui, sans-serif; --ground: #fff; --ink: #1c2530; --faint: #56626f; --grid: #dde2e8 }
     @media (prefers-color-scheme: dark) { .chart { --ground: #151b23; --ink: #e4e9ef; --faint: #9ba8b5; --grid: #303a46 } }
     .chart .ground { fill: var(--ground) } .chart text { fill: var(--faint) } .chart .grid { stroke: var(--grid) }
@@ -76,11 +76,11 @@ extension Chart {
       + "worst run \(ChartTextFormatter.figure(worst, unit: unit))"
   }
 
-  private static func label(_ text: String, x: Double, y: Double, _ attributes: String = "") -> String {
+  static func label(_ text: String, x: Double, y: Double, _ attributes: String = "") -> String {
     #"<text x="\#(number(x))" y="\#(number(y))" \#(attributes)>\#(ChartTextFormatter.markup(text))</text>"#
   }
 
-  private static func number(_ value: Double) -> String { ChartTextFormatter.plain((value * 10).rounded() / 10) }
+  static func number(_ value: Double) -> String { ChartTextFormatter.plain((value * 10).rounded() / 10) }
 
   /// Breaks a text into lines that fit the image.
   private static func wrapped(_ text: String) -> [String] {

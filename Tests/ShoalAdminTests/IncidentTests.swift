@@ -289,6 +289,22 @@ extension IncidentReport {
     }
   }
 
+  @Test("health names a member that is reached only through others, and stays healthy")
+  func reachedThroughOthers() async throws {
+    try await TestCluster.run(members: 5) {
+      $0.placement = nil
+    } test: { cluster in
+      cluster.partition([cluster[3]], from: [cluster[4]])
+      try await cluster.run(for: .seconds(60))
+      let health = cluster[3].health
+      #expect(health.level == .well && health.summary.contains("node-3 reaches node-4 only through other"), "\(health)")
+      #expect(!cluster[0].health.summary.contains("only through"))
+      cluster.heal()
+      try await cluster.run(for: .seconds(60))
+      #expect(!cluster[3].health.summary.contains("only through"))
+    }
+  }
+
   @Test("health names a crash loop and a member that only TCP reaches, and stays healthy")
   func warningSigns() async throws {
     try await TestCluster.run(members: 5) { cluster in

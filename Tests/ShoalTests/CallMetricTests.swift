@@ -7,6 +7,43 @@ import Testing
 @Suite struct CallMetricTests {
   private struct Failure: Error {}
 
+  @Test("the delay of updates is measured in spite of wrong clocks, with the wait for a batch")
+  func updateDelays() async throws {
+    try await TestCluster.run(members: 12) { cluster in
+      for number in 0..<12 {
+        cluster.setClock(of: cluster[number], offset: .seconds(number % 3))
+        for other in 0..<12 where other != number {
+          cluster.setLink(from: cluster[number], to: cluster[other], delay: .milliseconds(5))
+        }
+      }
+      try await cluster.run(for: .seconds(60))
+      /// Returns the mean delay that one member measures for a hundred updates, and the true one.
+      func meanDelays(every interval: Duration) async throws -> (measured: Double, real: Double) {
+        func sum() -> Double { cluster[0].histograms.first { $0.name == "shoal_update_delay_seconds" }?.sum ?? 0 }
+        let before = (sum: sum(), count: cluster[0].calls("update_delay"))
+        var (waiting, real) = ([(member: Mesh, value: String)](), Duration.zero)
+        for step in 0..<100 * Int(interval / .milliseconds(1)) + 200 {
+          let (number, rest) = step.quotientAndRemainder(dividingBy: Int(interval / .milliseconds(1)))
+          if rest == 0, number < 100 {
+            waiting.append((cluster[1 + number % 11], "\(interval) \(number)"))
+            try await cluster[1 + number % 11].setTags(["news": "\(interval) \(number)"])
+          }
+          try await cluster.run(for: .milliseconds(1))
+          real += .milliseconds(waiting.count)
+          waiting.removeAll { cluster[0].member($0.member.id)?.tags["news"] == $0.value }
+        }
+        let count = Double(cluster[0].calls("update_delay") - before.count)
+        #expect(count > 80)
+        return ((sum() - before.sum) / count, real / .seconds(100))
+      }
+      let (quiet, busy) = (
+        try await meanDelays(every: .milliseconds(100)), try await meanDelays(every: .milliseconds(15))
+      )
+      #expect(quiet.real > 0.005 && abs(quiet.measured - quiet.real) < 0.002, "\(quiet)")
+      #expect(busy.real > 0.025 && abs(busy.measured - busy.real) < 0.005, "\(busy)")
+    }
+  }
+
   @Test(
     "store calls are counted by operation, also for clients; a failed condition is no error, and a full store is one")
   func stores() async throws {

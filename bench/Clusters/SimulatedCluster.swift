@@ -15,6 +15,7 @@ final class SimulatedCluster: Cluster {
   /// Index of each watched member in the measurement of the simulator.
   private var places: [String: Int] = [:]
   private var leavers: [String] = []
+  private var isDeploying = false
   /// Virtual time at which the last wait for one view began.
   private(set) var viewsAwaitedSince = Duration.zero
   private(set) var joins = JoinProgress()
@@ -158,6 +159,19 @@ final class SimulatedCluster: Cluster {
     world.leave(name)
   }
 
+  /// Replaces the members one after the other, from the last to the fourth: each leaves, and starts again 2 s later.
+  func deploy(perSecond rate: Int) {
+    isDeploying = true
+    for (step, number) in (min(3, plan.nodes)..<plan.nodes).reversed().enumerated() {
+      let name = "node-\(number)"
+      world.after(.seconds(1) * step / rate) { world in
+        guard world.node(named: name)?.isAdmitted == true else { return }
+        world.leave(name)
+        world.after(.seconds(2)) { $0.restart(name) }
+      }
+    }
+  }
+
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) {
     watch(name)
     afflict([name])
@@ -205,6 +219,11 @@ final class SimulatedCluster: Cluster {
 
   func waitUntilGone(_ name: String, limit: Duration) -> Duration? {
     guard let place = places[name] else { return nil }
+    if isDeploying, let id = world.node(named: name)?.id {
+      // Members that join later never hear of it.
+      return world.run(
+        until: { !$0.nodes.contains { $0.isAdmitted && $0.engine.member(id)?.status.isLiving == true } }, limit: limit)
+    }
     if leavers.contains(name) { return world.run(until: { $0.everyone(holds: name, as: .left) }, limit: limit) }
     let others = world.admittedCount - (world.admitted.contains(name) ? 1 : 0)
     return world.run(until: { ($0.measurement?.members[place].deadAt.count ?? 0) >= others }, limit: limit)

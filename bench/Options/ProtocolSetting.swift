@@ -35,7 +35,7 @@ package struct ProtocolSetting: Sendable {
   static func reasonForNoEffect(of name: String) -> String {
     switch name {
     case "gossip.fanout", "gossip.interval", "gossip.retransmitMultiplier":
-      "updates travel along broadcast trees; random gossip takes over only under load, or with --preset classic"
+      "updates travel along broadcast trees; random gossip takes over only for bursts of joins, or with --preset classic"
     case "detection.probeTimeout": "the timeout of a ping follows the measured round trip"
     case "detection.toleratedPause": "it applies only when a paused process is silent for longer"
     case "coordination.leaseTime", "coordination.voterTimeout": "it applies only when a member of a quorum fails"
@@ -83,6 +83,7 @@ package struct ProtocolSetting: Sendable {
     entry("coordination.policy", \.coordination.policy),
     entry("coordination.isEligible", \.coordination.isEligible),
     entry("coordination.settleTime", \.coordination.settleTime),
+    entry("coordination.settleLimitFactor", \.coordination.settleLimitFactor),
     entry("coordination.quorum", \.coordination.quorum),
     entry("coordination.leaseTime", \.coordination.leaseTime),
     entry("coordination.voterTimeout", \.coordination.voterTimeout),

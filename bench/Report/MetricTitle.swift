@@ -77,6 +77,7 @@ enum MetricTitle {
   private static let scenarios = [
     "converge": "join", "steady": "idle", "mute": "silent crash", "killed": "killed process",
     "leave": "graceful leave", "disseminate": "one update", "isolate": "ten members cut off for 1 to 10 s",
+    "busy": "50 updates a second",
     "shortmute": "both with Shoal's timeout, silent crash",
     "shortisolate": "both with Shoal's timeout, ten members cut off for 1 to 10 s",
     "longmute": "both with memberlist's timeout, silent crash",

@@ -83,7 +83,7 @@ package struct Phase: Codable, Sendable, Equatable {
       case .purpose(.missingVoter): Phase("a dead voter keeps its vote", "coordination.voterTimeout")
       case .timer(.suspicion):
         Phase("suspicion", features.contains(.shortWindow) ? "detection.toleratedFreeze" : "detection.probeInterval")
-      case .timer(.probe), .timer(.reap): Phase("until the next probe", "detection.probeInterval")
+      case .timer(.probe), .timer(.ringChange), .timer(.reap): Phase("until the next probe", "detection.probeInterval")
       case .timer(.standIn), .timer(.sweep): Phase("until an extra probe")
       case .timer(.probeStep), .timer(.pendingPing), .timer(.dialRequest):
         Phase(
@@ -92,7 +92,7 @@ package struct Phase: Codable, Sendable, Equatable {
       case .timer(.cut): Phase("a silent region is awaited", "detection.crossRegionTimeout")
       case .timer(.comeback): Phase("a returning member proves its link", "detection.returnProof")
       case .timer(.gossip), .timer(.farewell): Phase("until the next round of gossip", "gossip.interval")
-      case .timer(.news): Phase("updates are batched")
+      case .timer(.news), .timer(.catchUp): Phase("updates are batched")
       case .timer(.treeForward): Phase("unacknowledged gossip is repeated", loss)
       case .timer(.compare): Phase("until anti-entropy compares member lists")
       case .timer(.metadata): Phase("random wait before metadata is fetched")

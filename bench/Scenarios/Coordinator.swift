@@ -20,6 +20,7 @@ struct Coordinator: BenchScenario {
   ]
 
   @OptionGroup var options: RunOptions
+  @OptionGroup var background: BackgroundOptions
 
   @Option(help: "mute: the machine falls silent; killed: it refuses connections to the port.")
   var crash = CrashName.mute
@@ -59,7 +60,8 @@ struct Coordinator: BenchScenario {
 
   var question: Question {
     Question(
-      event: "The coordinator \(paused ? "pauses" : "crashes")", knowledge: "follow the next coordinator",
+      event: "The coordinator \(paused ? "pauses" : "crashes")" + background.words,
+      knowledge: "follow the next coordinator",
       origin: paused ? "the pause" : "the crash",
       metric: .timeToOneCoordinator, length: 8)
   }
@@ -75,6 +77,7 @@ struct Coordinator: BenchScenario {
   /// Asks the real members every few milliseconds for their coordinator.
   private func play(in cluster: RealCluster) throws -> Samples {
     try cluster.form()
+    try background.start(in: cluster)
     var meshes = Array(cluster.meshes.values)
     var coordinators: [Mesh] { meshes.filter(\.isCoordinator) }
     func haveOneCoordinator() -> Bool {
@@ -107,6 +110,7 @@ struct Coordinator: BenchScenario {
   private func simulate(in cluster: SimulatedCluster) throws -> Samples {
     let world = cluster.world
     try cluster.form()
+    try background.start(in: cluster)
     guard world.run(until: \.hasOneCoordinator, limit: SimulatedCluster.limit) != nil,
       let victim = world.coordinators.first
     else { throw StepFailure("There is no coordinator; --preset classic elects none.") }
@@ -114,24 +118,35 @@ struct Coordinator: BenchScenario {
     if paused { cluster.pause(victim) } else { cluster.crash(victim, crash) }
     var watch = ReignWatch(since: world.now)
     var followedAfter: [String: Duration] = [:]
-    world.onEvent = { [since = world.now] world, node, event in
-      if case .coordinatorChanged = event { followedAfter[node] = world.now - since }
+    // A look at all members is expensive, so other updates cause at most one in a millisecond.
+    var nextLook = world.now
+    func isLookDue() -> Bool {
+      guard world.now >= nextLook else { return false }
+      nextLook = world.now + .milliseconds(1)
+      return true
     }
-    let known = world.run(
+    var known: Duration?
+    world.onEvent = { [since = world.now] world, node, event in
+      guard case .coordinatorChanged = event else { return }
+      nextLook = world.now
+      if known == nil { followedAfter[node] = world.now - since }
+    }
+    known = world.run(
       until: { world in
+        guard isLookDue() else { return false }
         watch.note(coordinators: world.coordinators.count { $0 != victim }, at: world.now)
         guard paused else { return world.hasOneCoordinator }
         let next = world.coordinators.filter { $0 != victim }
         return next.count == 1
           && world.admitted.allSatisfy { $0 == victim || world.coordinator(at: $0)?.name == next[0] }
       }, limit: SimulatedCluster.limit)
-    world.onEvent = nil
     let end = world.now + Self.aftermath
     _ = world.run(
       until: { world in
-        watch.note(coordinators: world.coordinators.count, at: world.now)
+        if isLookDue() { watch.note(coordinators: world.coordinators.count, at: world.now) }
         return world.now >= end
       }, limit: Self.aftermath)
+    world.onEvent = nil
     return samples(cluster.verdicts(on: victim), watch, known: known, followedAfter: Array(followedAfter.values))
   }
 

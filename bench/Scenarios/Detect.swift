@@ -13,6 +13,7 @@ struct Detect: BenchScenario {
   static let metrics: [Metric] = [.firstSuspect, .firstDead, .deadEverywhere, .falseDeaths]
 
   @OptionGroup var options: RunOptions
+  @OptionGroup var background: BackgroundOptions
 
   @Option(help: "mute: the machine falls silent; killed: it refuses connections to the port.")
   var crash = CrashName.mute
@@ -24,13 +25,16 @@ struct Detect: BenchScenario {
 
   var question: Question {
     guard victims == 1 else {
-      return .death("\(victims) members \(crash == .mute ? "fall silent" : "are killed") at once", length: 8)
+      return .death(
+        "\(victims) members \(crash == .mute ? "fall silent" : "are killed") at once" + background.words, length: 8)
     }
-    return .death(crash == .mute ? "One member's machine falls silent" : "One member's process is killed", length: 8)
+    let event = crash == .mute ? "One member's machine falls silent" : "One member's process is killed"
+    return .death(event + background.words, length: 8)
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
+    try background.start(in: cluster)
     let picked = cluster.pick(victims)
     try cluster.beginMeasuring()
     for victim in picked { try cluster.crash(victim, crash) }

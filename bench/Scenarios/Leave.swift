@@ -10,15 +10,17 @@ struct Leave: BenchScenario {
   static let metrics: [Metric] = [.leftEverywhere, .falseDeaths]
 
   @OptionGroup var options: RunOptions
+  @OptionGroup var background: BackgroundOptions
 
   var question: Question {
     Question(
-      event: "One member leaves gracefully", knowledge: "know that it has left", origin: "its leave",
+      event: "One member leaves gracefully" + background.words, knowledge: "know that it has left", origin: "its leave",
       metric: .leftEverywhere, length: 10)
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
     try cluster.form()
+    try background.start(in: cluster)
     let name = cluster.pick(1)[0]
     try cluster.beginMeasuring()
     try cluster.leave(name)

@@ -44,6 +44,8 @@ struct CompareCommand: ParsableCommand {
     let command: String
     let metrics: [Metric]
     var timeout = Timeout.own
+    /// Whether the scenario runs without being named, provided that each system has its own timeout.
+    var isDefault = true
   }
 
   /// The approximate length of a run. Its cluster first settles for 20 s.
@@ -58,6 +60,7 @@ struct CompareCommand: ParsableCommand {
       Scenario(name: "killed", command: "detect --crash killed", metrics: [.deadEverywhere]),
       Scenario(name: "leave", command: "leave", metrics: [.leftEverywhere]),
       Scenario(name: "disseminate", command: "disseminate", metrics: [.t100]),
+      Scenario(name: "busy", command: "disseminate --rate 50", metrics: [.t100], isDefault: false),
     ]
     + [("", Scenario.Timeout.own), ("short", .shoal), ("long", .rival)].flatMap { prefix, timeout in
       [
@@ -69,7 +72,7 @@ struct CompareCommand: ParsableCommand {
   private var chosen: [Scenario] {
     Self.scenarios.filter {
       guard scenario.isEmpty else { return scenario.contains($0.name) }
-      return $0.timeout == .own && ($0.command != Isolate.name || nodes >= Isolate.minimumNodes)
+      return $0.isDefault && $0.timeout == .own && ($0.command != Isolate.name || nodes >= Isolate.minimumNodes)
     }
   }
 

@@ -93,6 +93,9 @@ struct ResultsCommand: ParsableCommand {
   static let entries: [SeriesEntry] =
     [
       SeriesEntry("memberlist-100", "100 real members beside memberlist", "compare memberlist --nodes 100 --pairs 3"),
+      SeriesEntry(
+        "memberlist-busy", "100 busy real members beside memberlist",
+        "compare memberlist --nodes 100 --pairs 3 --scenario busy"),
       SeriesEntry("views-real", "Seconds of wrong views", "views --transport loopback"),
       SeriesEntry("views-simulated", "Seconds of wrong views", "views"),
       SeriesEntry(
@@ -137,6 +140,9 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(Goal.simulatedReport, "Simulated clusters", "goals"),
       SeriesEntry(
         "join-5000", "5,000 simulated members join within ten minutes", "converge --nodes 5000 --over 600 --runs 1"),
+      SeriesEntry("busy", "Busy simulated clusters", "busy --svg bench/results/busy.svg"),
+      SeriesEntry(
+        "tiers", "Firewalled tiers among 1,000 simulated members", "tiers --nodes 1000 --duration 600 --runs 2"),
       SeriesEntry("lifeguard", "False deaths in Lifeguard's experiment", "lifeguard"),
       SeriesEntry("diagnose-one", "How often shoal incident is right", "diagnose --faults 1 --seed 200001"),
       SeriesEntry("diagnose-two", "How often shoal incident is right", "diagnose --faults 2 --seed 200001"),

@@ -60,6 +60,7 @@ extension EngineDriver: NodeLoopDelegate {
     for state in outbox.states { files?.write(state) }
     for result in outbox.results { publisher.results.publish(result) }
     for result in outbox.pingResults { pings.finish(result) }
+    for delay in outbox.updateDelays { reporter.meters.note(.update, nanoseconds: delay) }
     if wasEngineCalled { observations.note(outbox.linkFindings, of: engine) }
   }
 

@@ -115,6 +115,8 @@ extension Mesh {
     }
     facts.links.onlyOverTCP = driver.read { $0.reachedOnlyOverTCP }.compactMap(member).filter(\.status.isLiving)
       .map(\.name).sorted()
+    facts.links.onlyThroughOthers = driver.read { $0.reachedOnlyThroughOthers }.compactMap(member)
+      .filter { $0.status.isLiving && !cutRegions.contains($0.region) }.map(\.name).sorted()
     facts.crashLoops = crashLoops(among: departed)
     facts.impairments = .init(of: living, at: myself, lastFailure: publisher.read { $0.check.lastFailure })
     facts.links.foreign = foreignContacts.compactMap(\.endpoint).filter { endpoint in

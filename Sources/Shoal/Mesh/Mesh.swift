@@ -51,7 +51,7 @@ public final class Mesh: MessageSender {
       },
       isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
       failedCalls: RecentlyFailedPeers(driver.runtime), receiver: driver.messages.receiver, meters: reporter.meters)
-    reporter.meters.enable(.request)
+    reporter.meters.enable(.request, .update)
   }
 
   // MARK: What this member knows now

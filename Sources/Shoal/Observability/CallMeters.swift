@@ -65,7 +65,7 @@ package final class CallMeters: Sendable {
   /// Counts a call whose duration is known. A negative one counts as zero.
   package func note(_ call: MeteredCall, taking time: Duration) { note(call, nanoseconds: Nanoseconds(time)) }
 
-  private func note(_ call: MeteredCall, nanoseconds time: Nanoseconds) {
+  func note(_ call: MeteredCall, nanoseconds time: Nanoseconds) {
     let timer = state.withLock { state -> CoreMetrics.Timer? in
       guard var meter = state.meters[call.rawValue].take() else { return nil }
       meter.counts[meter.bounds.firstIndex { time <= $0 } ?? meter.bounds.count] += 1
@@ -91,11 +91,12 @@ package final class CallMeters: Sendable {
   }
 
   var errors: [MeshMetric] {
-    enabled.flatMap { call, meter in
+    enabled.flatMap { call, meter -> [MeshMetric] in
       let family = call.family
+      guard let errors = family.errors else { return [] }
       return family.reasons.map { reason in
         MeshMetric(
-          family.errors.name, .counter, family.errors.help,
+          errors.name, .counter, errors.help,
           labels: call.labels.merging(["reason": reason.rawValue]) { $1 }, Double(meter.errors[reason] ?? 0))
       }
     }

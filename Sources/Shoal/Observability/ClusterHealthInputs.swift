@@ -4,10 +4,12 @@ import ShoalCore
 package struct ClusterHealthInputs: Sendable {
   /// Trouble on the network between living members.
   package struct Links: Sendable {
-    /// The members that this one reaches only through others.
+    /// The members to which this one sends messages through others.
     package var broken: [String] = []
     /// The members that only TCP reaches, because UDP is blocked.
     package var onlyOverTCP: [String] = []
+    /// The members that answer this one's probes only through helpers.
+    package var onlyThroughOthers: [String] = []
     /// All members that report a broken link.
     package var brokenEnds: [String] = []
     /// The addresses of processes of other clusters that this member has met lately.
@@ -285,7 +287,9 @@ package struct ClusterHealthInputs: Sendable {
   private var warningSigns: String {
     let loops = crashLoops.prefix(5).map { " \($0.name) has crashed \($0.crashes) times in the last 5 minutes." }
     let blocked = " Only TCP reaches \(Self.list(links.onlyOverTCP)); check the firewall for UDP."
-    return loops.joined() + (links.onlyOverTCP.isEmpty ? "" : blocked)
+    let walled =
+      " \(name) reaches \(Self.list(links.onlyThroughOthers)) only through other members; check the firewalls between them."
+    return loops.joined() + (links.onlyOverTCP.isEmpty ? "" : blocked) + (links.onlyThroughOthers.isEmpty ? "" : walled)
   }
 
   /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with

@@ -4,6 +4,8 @@ import ShoalCore
 /// reasons. So no key, store or member becomes a label.
 package enum MeteredCall: Int, Sendable, CaseIterable {
   case storeRead, storeWrite, storeList, lock, job, request, diskSync, httpCall, httpWait
+  /// The way of a membership update from its origin to this member. It has no errors.
+  case update
 
   /// The label `reason` of an error.
   package enum Failure: String, Sendable {
@@ -13,8 +15,8 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
   /// The names and texts that the kinds of one metric share.
   struct Family {
     let histogram: (name: String, help: String)
-    let errors: (name: String, help: String)
-    let reasons: [Failure]
+    var errors: (name: String, help: String)?
+    var reasons: [Failure] = []
     /// The upper bounds of the buckets.
     var bounds = Self.nanoseconds([0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 1_000, 2_500, 5_000, 15_000])
 
@@ -32,7 +34,7 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
     case .storeList: ["operation": "list"]
     case .httpCall: ["kind": "call"]
     case .httpWait: ["kind": "wait"]
-    case .lock, .job, .request, .diskSync: [:]
+    case .lock, .job, .request, .diskSync, .update: [:]
     }
   }
 
@@ -84,6 +86,12 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
         ),
         errors: ("http_request_errors", "Answers of the HTTP API with the status 4xx (client) or 5xx (server)."),
         reasons: [.client, .server])
+    case .update:
+      Family(
+        histogram: (
+          "update_delay_seconds",
+          "Time that membership updates took from their origin to this member, summed up along their way."
+        ))
     }
   }
 }

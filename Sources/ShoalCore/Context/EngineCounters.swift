@@ -12,9 +12,11 @@ package struct EngineCounters: NamedCounters, Sendable, Equatable {
   package var deathsDeclared: UInt64 = 0
   package var updatesApplied: UInt64 = 0
   package var updatesStale: UInt64 = 0
-  /// Received changes of member records that were not applied, because the version that they change is unknown here.
+  /// Received changes of member records that were not applied, because the version that they change has not arrived in time.
   /// The next comparison of member lists brings the whole record.
   package var changesWithoutBase: UInt64 = 0
+  /// Changes of the member list that a comparison of member lists has brought, because gossip had missed this member.
+  package var updatesRepaired: UInt64 = 0
   package var updatesSent: UInt64 = 0
   package var gossipSent: UInt64 = 0
   package var treesStarted: UInt64 = 0

@@ -48,6 +48,7 @@ struct EngineSettings {
   let election: String?
   /// How long the member list must have been unchanged before this member claims to coordinate.
   let coordinationSettleTime: Nanoseconds
+  let coordinationSettleLimit: Nanoseconds
   let quorum: Quorum
   /// The hashes of the configured voters' names; nil when no voters are configured.
   let voters: [UInt64]?
@@ -124,6 +125,7 @@ struct EngineSettings {
     isCoordinating = configuration.coordination.isEnabled
     ranking = CoordinatorRanking(configuration.coordination.policy)
     coordinationSettleTime = Nanoseconds(configuration.coordination.settleTime)
+    coordinationSettleLimit = coordinationSettleTime * UInt64(configuration.coordination.settleLimitFactor)
     quorum = configuration.coordination.quorum
     if case .voters(let names) = quorum { voters = VoterSet.hashes(of: names) } else { voters = nil }
     leaseTime = Nanoseconds(configuration.coordination.leaseTime)

@@ -6,6 +6,8 @@ struct ClaimAttempt {
   /// The hash of all members that may coordinate. It has not changed since `unchangedSince`.
   private var fingerprint: UInt64 = 0
   private var unchangedSince = Instant.zero
+  /// Since when this member has wanted to claim without a break; nil while it does not.
+  private var wantedSince: Instant?
   /// The pending question to other members whether they have the same view of the cluster.
   private var query: ViewQuery?
 
@@ -24,11 +26,19 @@ struct ClaimAttempt {
   }
 
   /// Returns the time until which this member must wait; nil if it may claim now.
-  func wait(in context: borrowing EngineContext) -> Instant? {
+  ///
+  /// - Parameter isFailover: whether there has been a coordinator. Its successor does not wait for a deploy to end.
+  mutating func wait(isFailover: Bool, in context: borrowing EngineContext) -> Instant? {
+    let since = wantedSince ?? context.now
+    wantedSince = since
     guard context.now >= notBefore else { return notBefore }
-    let settledAt = unchangedSince + context.settings.coordinationSettleTime
+    var settledAt = unchangedSince + context.settings.coordinationSettleTime
+    if isFailover { settledAt = min(settledAt, since + context.settings.coordinationSettleLimit) }
     return context.now < settledAt ? settledAt : nil
   }
+
+  /// Ends the attempt, because this member has no reason to claim, or cannot.
+  mutating func end() { (query, wantedSince) = (nil, nil) }
 
   /// Returns the pending question, and whether it is to be sent now. After a few attempts, it goes to other members.
   mutating func advanceQuery(besides paused: [NodeID], in context: inout EngineContext) -> (

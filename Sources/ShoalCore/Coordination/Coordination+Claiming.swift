@@ -62,13 +62,13 @@ extension Coordination {
   /// Takes the next step towards becoming coordinator if this member should, or sets a timer for that step.
   mutating func pursueClaim(in context: inout EngineContext) {
     guard wantsToClaim(in: context), hasLivingMajority(in: context), writes.claim == nil else {
-      attempt.endQuery()
+      attempt.end()
       if wantsToClaim(in: context) { askForVoters(in: &context) }
       return
     }
     // This member is asking the voters for a lease already, so there is nothing to do until they answer.
     if let lease = self.lease, !lease.isHeld || context.members.me.reign == nil { return }
-    if let due = attempt.wait(in: context) {
+    if let due = attempt.wait(isFailover: !terms.history.reigns.isEmpty, in: context) {
       return armCoordination(at: due, for: due == attempt.notBefore ? .lease : .settling, in: &context)
     }
     if context.members.livingCount > 1 { ask(in: &context) } else { claim(in: &context) }

@@ -3,13 +3,13 @@
 /// members may have this task at once.
 struct AggregatorAssignment {
   static let epochMilliseconds: UInt64 = 10_000
-  /// How long the gathering member collects the updates of a busy cluster before it broadcasts them.
-  static let gatherTime = Nanoseconds.milliseconds(300)
   /// In clusters smaller than this, every member broadcasts its own updates.
   static let membersFrom = 9
   /// How many times updates are sent to the gathering member without an answer, before their sender broadcasts them
   /// itself.
   static let handoverLimit = 2
+  /// The most handovers that wait for their acknowledgement at the gathering member. Further ones get it at once.
+  static let unacknowledgedLimit = 1_024
 
   let epoch: UInt64
   let index: SlotIndex

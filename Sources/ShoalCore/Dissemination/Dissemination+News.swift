@@ -27,7 +27,8 @@ extension Dissemination {
   /// Tells as many members as possible that this one leaves, without waiting for the gossip interval.
   mutating func sayFarewell(in context: inout EngineContext) {
     if context.isUsingTrees {
-      flushBatch(in: &context)
+      sendBatch(in: &context)
+      finishCatchUps(in: &context)
     } else {
       gossipNow(fanout: context.settings.farewellFanout, in: &context)
     }
@@ -40,61 +41,81 @@ extension Dissemination {
     }
   }
 
-  /// Adds an update that began at this member to the next batch for all members. The batch is sent very soon, or a
-  /// little later if this member gathers the updates of a busy cluster.
-  mutating func originate(_ change: MemberChange, in context: inout EngineContext) {
-    guard !news.isFull else {
-      gossipPlainly(change.index, in: &context)
-      return
-    }
-    // In a busy cluster, a claim can overtake earlier changes of its record, so the whole record is sent.
-    let isClaim =
-      change.older.map { $0.reign == nil && (context.members.me.reign?.reason ?? .first) != .first } ?? false
-    if isClaim { hasClaim = true }
+  // MARK: The batch of updates
+
+  /// Adds an update that began at this member to the next batch for all members.
+  ///
+  /// - Parameter isUrgent: whether the update is sent at once, even if the budget of trees has no room.
+  mutating func originate(_ change: MemberChange, isUrgent: Bool, in context: inout EngineContext) {
+    let isTermChange = change.older.map { $0.reign != context.members.me.reign } ?? false
     // The first coordinator is chosen in the middle of a mass join, where a broadcast tree would miss the latest joiners.
-    if let older = change.older, older.reign != context.members.me.reign, feed.isOpen(in: context) {
-      feed.append(change.index, at: context.now)
-    }
-    if let older = change.older, !(isClaim && isBusy(in: &context)) {
-      news.append(change.index, from: older, to: context.members.me)
+    if isTermChange, feed.isOpen(in: context) { feed.append(change.index, at: context.now) }
+    if isUrgent || isTermChange { self.isUrgent = true }
+    let isWaiting = context.isDownloading || !pacing.hasRoom(at: context.now)
+    // The whole record replaces earlier changes that still wait, so that a flood of them costs no more than one.
+    let isReplacing = isWaiting && change.kind == .updated && news.remove(about: change.index)
+    // A new term would overtake changes that wait at the gathering member, so it does not build on them.
+    if let older = change.older, !isReplacing, !(isTermChange && isWaiting) {
+      news.append(change.index, from: older, to: context.members.me, bornAt: context.now)
     } else {
-      news.append(change.index, from: context.members.table)
+      news.append(change.index, from: context.members.table, bornAt: context.now)
     }
-    let isRoot = !hasClaim && isBusy(in: &context) && currentRoot(in: &context) == context.members.myIndex
-    armBatch(isRoot: isRoot, in: &context)
+    planBatch(in: &context)
   }
 
   /// Puts an update into the next batch for all members, because another member has handed it over for this purpose.
-  /// This member may know the update already. When the batch is full, the update is dropped, and spreads later by
-  /// comparisons of member lists.
-  mutating func gather(_ field: borrowing ReceivedField, about subject: NodeID, in context: inout EngineContext) {
-    guard !news.isFull else { return }
-    news.append(field, about: context.members.find(subject))
-    armBatch(isRoot: true, in: &context)
+  /// This member may know the update already.
+  mutating func gather(
+    _ field: borrowing ReceivedField, about subject: NodeID, bornAt: Instant?, in context: inout EngineContext
+  ) {
+    guard !context.isDownloading else { return }
+    news.append(field, about: context.members.find(subject), bornAt: bornAt ?? context.now)
+    hasGathered = true
+    planBatch(in: &context)
   }
 
-  private mutating func armBatch(isRoot: Bool, in context: inout EngineContext) {
-    let due = context.now + (isRoot ? AggregatorAssignment.gatherTime : RingBroadcastTree.gatherTime)
+  private mutating func planBatch(in context: inout EngineContext) {
+    guard !news.isFull else { return sendBatch(in: &context) }
+    armBatch(at: isUrgent ? context.now + UpdatePacing.gatherTime : pacing.due(at: context.now), in: &context)
+  }
+
+  private mutating func armBatch(at due: Instant, in context: inout EngineContext) {
     if let batchDue, batchDue <= due { return }
     batchDue = due
     context.timers.set(.news, at: due)
   }
 
-  /// Sends the gathered updates: down a broadcast tree, or in a busy cluster to the member that gathers them for all.
-  mutating func flushBatch(in context: inout EngineContext) {
-    guard context.phase == .admitted || context.phase == .leaving else { return }
-    if context.phase == .admitted, let batchDue, batchDue > context.now { return }
+  /// Sends the batch if its time has come. A joiner waits for the member list, or its tree would miss most members.
+  mutating func batchTimerFired(in context: inout EngineContext) {
+    guard context.phase == .admitted || context.phase == .leaving, let due = batchDue, due <= context.now else {
+      return
+    }
     batchDue = nil
-    let mayWait = !exchange(&hasClaim, with: false) && context.phase == .admitted
-    let root = isBusy(in: &context) && mayWait ? currentRoot(in: &context) : nil
-    if root != nil, root == context.members.myIndex { feedGatheredRecords(in: &context) }
-    for piece in news.take(pieceBytes: pieceBytes(in: context)) {
-      if let root, root != context.members.myIndex {
-        handOver(piece.news.rawSpan, to: root, in: &context)
+    guard !context.isDownloading else {
+      return armBatch(at: context.now + RingBroadcastTree.newcomerDelay, in: &context)
+    }
+    sendBatch(in: &context)
+  }
+
+  /// Sends the batch down a broadcast tree, or to the member that gathers updates while the budget has no room.
+  private mutating func sendBatch(in context: inout EngineContext) {
+    let isPaced = !pacing.hasRoom(at: context.now)
+    // Gathered updates are never handed on, since two members may each take the other for the gathering one.
+    let mayHandOver = isPaced && !isUrgent && !hasGathered && context.phase == .admitted
+    let gatherer = mayHandOver ? otherGatherer(in: &context) : nil
+    if isPaced, hasGathered { feedGatheredRecords(in: &context) }
+    (batchDue, isUrgent, hasGathered) = (nil, false, false)
+    let pieces = news.take(pieceBytes: pieceBytes(in: context))
+    pacing.noteBatch(datagrams: pieces.count, at: context.now)
+    for piece in pieces {
+      if let gatherer {
+        handOver(piece, to: gatherer, in: &context)
       } else {
-        sendToAll(piece, in: &context)
+        startTree(piece.news.rawSpan, bornAt: piece.bornAt, in: &context)
       }
     }
+    for (sender, sequence) in handovers { acknowledge(sequence, to: sender, in: &context) }
+    handovers.removeAll(keepingCapacity: true)
   }
 
   /// Moves the gathered records of living members to a feed if they are many, as when a network partition heals.
@@ -123,23 +144,25 @@ extension Dissemination {
 
   private mutating func sendToAll(_ piece: UpdateBatch.Piece, in context: inout EngineContext) {
     if treeAllowance.take(at: context.now) {
-      startTree(piece.news.rawSpan, in: &context)
+      startTree(piece.news.rawSpan, bornAt: piece.bornAt, in: &context)
     } else {
       for index in piece.indices where context.members.isOccupied(index) { gossipPlainly(index, in: &context) }
     }
   }
 
   /// How many bytes of updates fit in one datagram of a broadcast tree.
-  private func pieceBytes(in context: borrowing EngineContext) -> Int {
-    context.settings.datagramBytes - 24
+  func pieceBytes(in context: borrowing EngineContext) -> Int {
+    context.settings.datagramBytes - 24 - UpdateAge.fieldBytes
       - (context.members.locations.zones.isEmpty ? 0 : TreeScope.fieldBytes)
   }
 
   // MARK: The member that gathers updates in a busy cluster
 
-  /// Whether updates are so frequent in the cluster that one member should gather them and send them in batches.
-  mutating func isBusy(in context: inout EngineContext) -> Bool {
-    context.members.livingCount >= AggregatorAssignment.membersFrom && updateRate.isBusy(at: context.now)
+  /// The member that gathers updates; nil when it is this one, or the cluster is too small to have one.
+  private mutating func otherGatherer(in context: inout EngineContext) -> SlotIndex? {
+    guard context.members.livingCount >= AggregatorAssignment.membersFrom else { return nil }
+    let gatherer = currentRoot(in: &context)
+    return gatherer == context.members.myIndex ? nil : gatherer
   }
 
   /// The member that gathers updates for a busy cluster at present, one in each region. Searches all members once in

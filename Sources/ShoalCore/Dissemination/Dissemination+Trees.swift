@@ -3,10 +3,12 @@ extension Dissemination {
   // MARK: Sending updates down a broadcast tree
 
   /// Sends updates to all members, by a new broadcast tree.
-  mutating func startTree(_ fields: RawSpan, in context: inout EngineContext) {
+  ///
+  /// - Parameter bornAt: when the updates arose; nil for fields that are no updates.
+  mutating func startTree(_ fields: RawSpan, bornAt: Instant?, in context: inout EngineContext) {
     let isByZones =
       context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
-    startTree(fields, in: isByZones ? .everywhere : nil, in: &context)
+    startTree(fields, bornAt: bornAt, in: isByZones ? .everywhere : nil, in: &context)
   }
 
   /// Tells the members of some zones whether a region answers. Does nothing beside members that ignore locations: then
@@ -18,15 +20,16 @@ extension Dissemination {
     else { return }
     var fields: [UInt8] = []
     report.write(to: &fields)
-    startTree(fields.rawSpan, in: scope, in: &context)
+    startTree(fields.rawSpan, bornAt: nil, in: scope, in: &context)
   }
 
   private mutating func startTree(
-    _ fields: RawSpan, in scope: TreeScope?, in context: inout EngineContext
+    _ fields: RawSpan, bornAt: Instant?, in scope: TreeScope?, in context: inout EngineContext
   ) {
     context.counters.treesStarted += 1
+    pacing.noteTree(at: context.now)
     let own = RingRange.position(of: context.members.me.id)
-    let parcel = tree.hold(fields)
+    let parcel = tree.hold(fields, bornAt: bornAt)
     forward(
       parcel, to: scope == nil ? RingRange(from: own, to: own) : TreeScope.allMembers, of: scope,
       in: &context)
@@ -52,9 +55,9 @@ extension Dissemination {
   }
 
   /// Hands updates to the member that gathers them for a busy cluster.
-  mutating func handOver(_ fields: RawSpan, to root: SlotIndex, in context: inout EngineContext) {
+  mutating func handOver(_ piece: UpdateBatch.Piece, to root: SlotIndex, in context: inout EngineContext) {
     let own = RingRange.position(of: context.members.me.id)
-    let parcel = tree.hold(fields)
+    let parcel = tree.hold(piece.news.rawSpan, bornAt: piece.bornAt)
     var forward = TreeForward(
       head: context.members.id(root), range: RingRange(from: own, to: own), members: 1, parcel: parcel)
     forward.noteSend(at: context.now)
@@ -77,6 +80,9 @@ extension Dissemination {
         tree: .tree, sequence: sequence + forward.attempt, range: forward.range, members: UInt64(forward.members)
       ).write(to: &context.outbox.bytes)
       if !forward.isLeaf { forward.scope?.write(to: &context.outbox.bytes) }
+      if let bornAt = tree.parcels.bornAt(forward.parcel) {
+        UpdateAge.write(context.now.since(bornAt), as: FieldTag.age, to: &context.outbox.bytes)
+      }
       context.outbox.bytes.append(contentsOf: tree.parcels[forward.parcel])
       context.endDatagram(from: start, receiver: forward.head, endpoint: endpoint)
     }
@@ -87,7 +93,9 @@ extension Dissemination {
     let usual = forwardRoundTrip.isSampled ? forwardRoundTrip.timeout(ceiling: longest) : 0
     let timeout = max(RingBroadcastTree.shortestTimeout, context.roundTripTimeout(to: region), usual)
     let wait = RingBroadcastTree.wait(afterSends: forward.sends, timeout: timeout)
-    context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + patience)
+    // The gathering member acknowledges a handover with its next batch.
+    let gathering = forward.isHandover && forward.sends == 1 ? UpdatePacing.batchInterval : 0
+    context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + gathering + patience)
   }
 
   /// How many copies of a datagram go to the next member of a broadcast tree. Each loss delays a whole branch by a
@@ -107,13 +115,13 @@ extension Dissemination {
   /// ring. If this process is delayed, it resends them only to the first member, as long as that one is alive.
   mutating func forwardExpired(_ sequence: UInt32, in context: inout EngineContext) {
     guard context.phase == .admitted || context.phase == .leaving, var forward = tree[sequence] else { return }
-    if forward.range.isWhole, forward.sends >= AggregatorAssignment.handoverLimit {
+    if forward.isHandover, !mayRepeatHandover(forward, in: context) {
       guard treeAllowance.take(at: context.now) else {
         context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + RingBroadcastTree.treeInterval)
         return
       }
       let news = tree.parcels[forward.parcel]
-      startTree(news.rawSpan, in: &context)
+      startTree(news.rawSpan, bornAt: tree.parcels.bornAt(forward.parcel), in: &context)
       tree.remove(sequence)
       return
     }
@@ -126,7 +134,7 @@ extension Dissemination {
     let isRepeated = forward.sends > 0
     guard let head, context.members.status(head).isLiving,
       forward.sends < sendLimit(of: forward, to: head, in: context),
-      !isRepeated || repeatBudget.take(at: context.now)
+      !isRepeated || forward.isHandover || repeatBudget.take(at: context.now)
     else {
       context.counters.treeForwardsGivenUp += 1
       tree.remove(sequence)
@@ -137,6 +145,11 @@ extension Dissemination {
     forward.noteSend(at: context.now)
     tree.update(forward, sequence: sequence)
     send(forward, sequence: sequence, to: head, in: &context)
+  }
+
+  /// Whether a handover is sent once more. Otherwise this member broadcasts the updates itself; it never gives them up.
+  private func mayRepeatHandover(_ forward: TreeForward, in context: borrowing EngineContext) -> Bool {
+    forward.sends < AggregatorAssignment.handoverLimit && context.members.isLiving(forward.head)
   }
 
   private func sendLimit(
@@ -171,6 +184,9 @@ extension Dissemination {
     let exchange = DatagramAttemptNumbering.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()
+    defer { tree.remove(exchange) }
+    // The acknowledgement of a handover has waited for a batch, so it says nothing about the network.
+    guard !forward.isHandover else { return }
     if sequence != exchange { context.noteLoss(to: region) }
     if let sentAt = forward.sentAt(attempt: sequence - exchange) {
       let time = context.now.since(sentAt)
@@ -179,7 +195,6 @@ extension Dissemination {
       // round trip of a ping.
       if forward.sends == 1 { context.sample(roundTrip: time, to: region) }
     }
-    tree.remove(exchange)
   }
 
   /// Acknowledges updates from a broadcast tree, and forwards them to this member's part of the ring.
@@ -188,20 +203,25 @@ extension Dissemination {
   /// updates already, that other member is forwarding them and only answers late. Then this member does not forward
   /// them a second time.
   mutating func passOn(
-    _ fields: RawSpan, header: DatagramHeader, from sender: NodeID, in context: inout EngineContext
+    _ fields: RawSpan, header: DatagramHeader, bornAt: Instant?, from sender: NodeID, in context: inout EngineContext
   ) {
     guard answersFor(header, in: context) else { return }
+    if header.range.isWhole, hasGathered, handovers.count < AggregatorAssignment.unacknowledgedLimit {
+      return handovers.append((sender, header.sequence))
+    }
     acknowledge(header.sequence, to: sender, in: &context)
     guard !header.range.isWhole else { return }
     let scope = TreeScope(beginning: fields)
-    let updates = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
+    let aged = fields.extracting((scope == nil ? 0 : TreeScope.fieldBytes)...)
+    let updates = aged.extracting(UpdateAge.length(beginning: aged)...)
     let isUpdate = tree.noteUpdate(updates, at: context.now)
+    if isUpdate { pacing.noteTree(at: context.now) }
     let isReplacement = Int(DatagramAttemptNumbering.attempt(of: header.sequence)) >= RingBroadcastTree.sendsToOneHead
     // A member that has just moved may get updates for its former zone. It forwards them once only, so that they cannot
     // circle among such members.
     let isStray = scope?.contains(context.members.myLocation) == false
     guard header.members > 1, isUpdate || !isReplacement && !isStray else { return }
-    let parcel = tree.hold(updates)
+    let parcel = tree.hold(updates, bornAt: bornAt)
     forward(parcel, to: header.range, of: scope, in: &context)
     tree.release(parcel)
   }
@@ -209,10 +229,10 @@ extension Dissemination {
   /// Whether this member may acknowledge updates that it should forward. A newcomer without the member list cannot
   /// forward them, so the sender must try another member.
   private func answersFor(_ header: DatagramHeader, in context: borrowing EngineContext) -> Bool {
-    header.members <= 1 || !context.isDownloading
+    !context.isDownloading || header.members <= 1 && !header.range.isWhole
   }
 
-  private mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout EngineContext) {
+  mutating func acknowledge(_ sequence: UInt32, to sender: NodeID, in context: inout EngineContext) {
     guard let index = context.members.find(sender), let endpoint = context.members.endpoint(index) else {
       context.counters.rejectedUnknownSender += 1
       return

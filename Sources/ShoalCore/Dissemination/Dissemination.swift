@@ -2,8 +2,8 @@
 /// datagrams.
 ///
 /// ```
-/// arose here ──▶ gathered for half a millisecond ──▶ a tree of its own
-///                               in a busy cluster ──▶ handed to one member, which sends much in one tree
+/// arose here ──▶ a tree of its own, while the cluster's budget of trees has room (`UpdatePacing`)
+///            ──▶ otherwise handed to one member, which sends many updates in one tree
 /// many records at once ──▶ a `MemberRecordFeedTree` over TCP
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
@@ -12,16 +12,24 @@ struct Dissemination {
   /// Membership updates that wait until this member starts its next broadcast tree.
   var news = UpdateBatch()
   var batchDue: Instant?
-  /// Whether `news` has the claim of a coordinator's successor, which never waits at the member that gathers updates.
-  var hasClaim = false
+  /// Whether `news` has an update that does not wait for room in the budget.
+  var isUrgent = false
+  /// Whether `news` has updates that other members have handed over.
+  var hasGathered = false
+  /// The datagrams by which they have done so. They are acknowledged once the updates are
+  /// on their way, so that the senders repeat them if this member crashes.
+  var handovers: [(sender: NodeID, sequence: UInt32)] = []
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = UpdateBatch()
   var feed = MemberRecordFeedTree()
   var isGossipArmed = false
 
-  var updateRate = UpdateRate()
+  var early = EarlyUpdates()
+  var catchUps: [JoinerCatchUp] = []
+
+  var pacing = UpdatePacing()
   var repeatBudget = RetransmitBudget()
-  /// Limits how many broadcast trees this member starts.
+  /// Limits the broadcast trees that this member starts besides its paced batches.
   var treeAllowance = TokenBucket(perSecond: RingBroadcastTree.treesPerSecond, burst: RingBroadcastTree.treeBurst)
   /// The member that gathers all updates of a busy cluster at present.
   var root: AggregatorAssignment?
@@ -32,12 +40,16 @@ struct Dissemination {
   mutating func stop() {
     tree.removeAll()
     feed = MemberRecordFeedTree()
+    early = EarlyUpdates()
+    catchUps = []
   }
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     let index = change.index
+    noteForCatchUp(change, in: context)
+    measure(change, in: &context)
     if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }
     if change.kind == .left {
       // A joiner ignores the goodbye of a member that it does not know yet, and may then find that member in a page.
@@ -54,17 +66,24 @@ struct Dissemination {
       armGossip(in: &context)
       return
     }
-    updateRate.note(at: context.now)
+    let isStatusChange = change.kind == .suspected || change.kind == .died || change.kind == .recovered
+    let isRareStatusChange = isStatusChange && pacing.noteStatusChange(at: context.now)
     switch change.origin.source {
     case .here where isVerdictOfOthers(index, in: context), .piggyback, .repair:
       context.queueUpdate(index, sends: DisseminationQueue.followUpSends)
     case .here:
-      originate(change, in: &context)
+      originate(change, isUrgent: isRareStatusChange, in: &context)
       if index == context.members.myIndex { context.queueUpdate(index, sends: DisseminationQueue.followUpSends) }
-    case .admission: announcements.append(index, from: context.members.table)
+    case .admission: announcements.append(index, from: context.members.table, bornAt: context.now)
     case .gossip: gossipPlainly(index, in: &context)
     case .tree, .handover, .page, .feed, .regionLost: break
     }
+  }
+
+  /// Reports how long an update has taken to reach this member, or that it has needed anti-entropy.
+  private func measure(_ change: MemberChange, in context: inout EngineContext) {
+    if let bornAt = change.origin.bornAt { context.outbox.updateDelays.append(context.now.since(bornAt)) }
+    if change.origin.source == .repair { context.counters.updatesRepaired += 1 }
   }
 
   /// Whether this member has declared a death because of another member's accusation. That accuser declares it too, and

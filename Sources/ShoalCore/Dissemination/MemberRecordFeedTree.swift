@@ -210,7 +210,7 @@ extension Dissemination {
     var fields: [UInt8] = []
     // The number tells this invitation from earlier ones, which members would take for repeats.
     fields.writeField(FieldTag.feed) { [number = context.random.next()] in $0.write(number) }
-    startTree(fields.rawSpan, in: &context)
+    startTree(fields.rawSpan, bornAt: nil, in: &context)
     return true
   }
 

@@ -30,14 +30,12 @@ package enum RingBroadcastTree {
   static let sendLimit = 8
   static let leafSendLimit = 6
   static let suspectSendLimit = 2
-  /// The most broadcast trees that a member starts per second. After a rest, it may start `treeBurst` at once. Further
-  /// updates are gossiped.
+  /// The most broadcast trees that a member starts per second besides its paced batches, such as for newcomers. After a
+  /// rest, it may start `treeBurst` at once.
   package static let treesPerSecond: UInt64 = 20
   package static let treeBurst: UInt64 = 40
   /// Wait before another attempt to start a broadcast tree, when this member has started too many.
   static let treeInterval = Nanoseconds.seconds(1) / treesPerSecond
-  /// Updates that arise within this time share one broadcast tree.
-  static let gatherTime = Nanoseconds.milliseconds(1) / 2
   /// How many members in a part of the ring are considered at most, when the receiver of its updates is chosen.
   static let headCandidates = 16
   /// How long updates to a newcomer are held back. It has the member list by then, and can forward them.

@@ -21,6 +21,8 @@ struct TreeForward: BitwiseCopyable {
   }
 
   var isLeaf: Bool { members == 1 }
+  /// Whether the receiver is the member that gathers updates, and is asked to send them to all members.
+  var isHandover: Bool { range.isWhole }
 
   mutating func noteSend(at now: Instant) {
     if sends == 0 { firstSentAt = now }
@@ -71,7 +73,7 @@ struct TreeTable {
   // MARK: Updates that are not acknowledged yet
 
   /// Stores encoded updates until each of their users has released them. Every `hold` needs a `release`.
-  mutating func hold(_ news: RawSpan) -> BufferID { parcels.add(news) }
+  mutating func hold(_ news: RawSpan, bornAt: Instant?) -> BufferID { parcels.add(news, bornAt: bornAt) }
   mutating func release(_ parcel: BufferID) { parcels.release(parcel) }
 
   mutating func add(_ forward: TreeForward, sequence: UInt32) {
@@ -134,7 +136,7 @@ struct BufferID: BitwiseCopyable, Hashable {
 /// Encoded updates that are being forwarded, each buffer with the number of its users. Buffers are reused, so that
 /// forwarding allocates nothing once there are enough of them.
 struct BufferPool {
-  private var parcels: [(bytes: [UInt8], users: Int)] = []
+  private var parcels: [(bytes: [UInt8], bornAt: Instant?, users: Int)] = []
   private var free: [Int] = []
 
   /// How many unused buffers keep their memory; further ones, left by a burst, are freed.
@@ -142,12 +144,16 @@ struct BufferPool {
 
   subscript(id: BufferID) -> [UInt8] { parcels[id.place].bytes }
 
+  /// When the updates arose, by this member's clock; nil when that is unknown.
+  func bornAt(_ id: BufferID) -> Instant? { parcels[id.place].bornAt }
+
   var count: Int { parcels.count - free.count }
 
-  mutating func add(_ news: RawSpan) -> BufferID {
+  mutating func add(_ news: RawSpan, bornAt: Instant?) -> BufferID {
     let place = free.popLast() ?? parcels.count
-    if place == parcels.count { parcels.append((bytes: [], users: 0)) }
+    if place == parcels.count { parcels.append((bytes: [], bornAt: nil, users: 0)) }
     parcels[place].bytes.write(news)
+    parcels[place].bornAt = bornAt
     parcels[place].users = 1
     return BufferID(place: place)
   }

@@ -1,47 +1,63 @@
 /// Membership updates that wait for the next broadcast tree. Each is encoded when it is added.
 struct UpdateBatch {
-  /// The most bytes of updates that may wait in a batch. Further updates are gossiped, or arrive later with comparisons
-  /// of member lists.
+  /// A batch of this many bytes is sent without further wait.
   static let byteLimit = 131_072
 
+  private struct Entry {
+    let index: SlotIndex
+    /// Where the update's field ends in `bytes`.
+    let end: Int
+    /// When the update arose, by this member's clock.
+    let bornAt: Instant
+  }
+
   private(set) var bytes: [UInt8] = []
-  private(set) var entries: [(index: SlotIndex, end: Int)] = []
+  private var entries: [Entry] = []
 
   var isEmpty: Bool { entries.isEmpty }
   var isFull: Bool { bytes.count >= Self.byteLimit }
 
-  mutating func append(_ index: SlotIndex, from table: borrowing MemberTable) {
+  mutating func append(_ index: SlotIndex, from table: borrowing MemberTable, bornAt: Instant) {
     bytes.writeField(FieldTag.update) { table.writeUpdate(about: index, to: &$0) }
-    entries.append((index, bytes.count))
+    entries.append(Entry(index: index, end: bytes.count, bornAt: bornAt))
   }
 
   /// Adds a member's newer record to the batch, encoded as its differences from the older one.
-  mutating func append(_ index: SlotIndex, from older: MemberRecord, to newer: MemberRecord) {
+  mutating func append(_ index: SlotIndex, from older: MemberRecord, to newer: MemberRecord, bornAt: Instant) {
     bytes.writeField(FieldTag.change) { MemberRecordDelta.write(from: older, to: newer, into: &$0) }
-    entries.append((index, bytes.count))
+    entries.append(Entry(index: index, end: bytes.count, bornAt: bornAt))
   }
 
   /// Adds an update that another member has handed over for all members. `index` is nil when the updated member is
   /// unknown here.
-  mutating func append(_ field: borrowing ReceivedField, about index: SlotIndex?) {
+  mutating func append(_ field: borrowing ReceivedField, about index: SlotIndex?, bornAt: Instant) {
     let content = field.bytes
     bytes.writeField(field.tag) { $0.write(content) }
-    entries.append((index ?? SlotIndex(-1), bytes.count))
+    entries.append(Entry(index: index ?? SlotIndex(-1), end: bytes.count, bornAt: bornAt))
+  }
+
+  /// Removes the updates about a member. Returns whether there were any.
+  mutating func remove(about index: SlotIndex) -> Bool {
+    entries.contains { $0.index == index } && !remove { subject, _ in subject == index }.isEmpty
   }
 
   /// Removes the whole records of members that are alive in `table`, and returns these members.
   mutating func removeRecords(in table: borrowing MemberTable) -> [SlotIndex] {
+    remove { index, tag in tag == FieldTag.update && table.isOccupied(index) && table.status(index) == .alive }
+  }
+
+  private mutating func remove(where isRemoved: (_ subject: SlotIndex, _ tag: UInt8) -> Bool) -> [SlotIndex] {
     let all = self
     self = UpdateBatch()
     var (removed, start) = ([SlotIndex](), 0)
-    for (index, end) in all.entries {
-      if all.bytes[start] == FieldTag.update, table.isOccupied(index), table.status(index) == .alive {
-        removed.append(index)
+    for entry in all.entries {
+      if isRemoved(entry.index, all.bytes[start]) {
+        removed.append(entry.index)
       } else {
-        bytes += all.bytes[start..<end]
-        entries.append((index, bytes.count))
+        bytes += all.bytes[start..<entry.end]
+        entries.append(Entry(index: entry.index, end: bytes.count, bornAt: entry.bornAt))
       }
-      start = end
+      start = entry.end
     }
     return removed
   }
@@ -49,17 +65,21 @@ struct UpdateBatch {
   /// Empties the batch into pieces that each fit in a datagram. Each piece has at least one update, even if that is too
   /// large.
   mutating func take(pieceBytes: Int) -> [Piece] {
+    let latest = entries.reduce(Instant.zero) { max($0, $1.bornAt) }
     var pieces: [Piece] = []
     var start = 0
-    var piece = Piece()
-    for (index, end) in entries {
-      if !piece.indices.isEmpty, piece.news.count + end - start > pieceBytes {
+    var piece = Piece(bornAt: latest)
+    for entry in entries {
+      let extraAge = latest.since(entry.bornAt)
+      let size = entry.end - start + (extraAge > 0 ? UpdateAge.fieldBytes : 0)
+      if !piece.indices.isEmpty, piece.news.count + size > pieceBytes {
         pieces.append(piece)
-        piece = Piece()
+        piece = Piece(bornAt: latest)
       }
-      piece.news.append(contentsOf: bytes[start..<end])
-      piece.indices.append(index)
-      start = end
+      if extraAge > 0 { UpdateAge.write(extraAge, as: FieldTag.extraAge, to: &piece.news) }
+      piece.news.append(contentsOf: bytes[start..<entry.end])
+      piece.indices.append(entry.index)
+      start = entry.end
     }
     if !piece.indices.isEmpty { pieces.append(piece) }
     bytes.removeAll(keepingCapacity: true)
@@ -69,6 +89,8 @@ struct UpdateBatch {
 
   /// Encoded updates that fit in one datagram, and the members that they are about.
   struct Piece {
+    /// When the latest update of the batch arose. Older updates carry the difference.
+    let bornAt: Instant
     var news: [UInt8] = []
     var indices: [SlotIndex] = []
   }

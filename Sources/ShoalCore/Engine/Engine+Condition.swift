@@ -40,6 +40,13 @@ extension Engine {
       \.id)
   }
 
+  /// The members that have lately answered this one only through helpers. A few such answers may come from packet loss,
+  /// so a member counts from its second in a row, or when there are several such members.
+  package var reachedOnlyThroughOthers: [NodeID] {
+    let entries = detector.indirectRoutes.entries.filter { $0.helper != nil && $0.count > 0 }
+    return entries.filter { $0.count >= 2 || entries.count >= 4 }.map(\.id)
+  }
+
   package var doubtsStreams: Bool { detector.streams.isInDoubt }
 
   package mutating func noteWorkingStream() { detector.streams.noteSuccess() }

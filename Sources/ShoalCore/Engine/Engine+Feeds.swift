@@ -39,7 +39,9 @@ extension Engine {
     if context.members.find(joiner.id) == nil {
       _ = merge(.alive(joiner), from: UpdateOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
     }
-    if context.phase != .stopped { servePage(from: 0, on: id) }
+    guard context.phase != .stopped else { return }
+    dissemination.beginCatchUp(of: joiner.id, in: &context)
+    servePage(from: 0, on: id)
   }
 
   mutating func servePage(from cursor: UInt32, on id: StreamID) {

@@ -80,6 +80,35 @@ extension Engine {
     return false
   }
 
+  // MARK: Updates that have overtaken others
+
+  /// Keeps an update of a broadcast tree for later if what it builds on has not arrived yet. Returns whether it does.
+  mutating func keepsIfEarly(
+    _ field: borrowing ReceivedField, about subject: NodeID, base: UInt64?, from origin: UpdateOrigin
+  ) -> Bool {
+    guard origin.source == .tree || origin.source == .handover, subject != context.members.me.id,
+      EarlyUpdates.isEarly(subject, base: base, in: context)
+    else { return false }
+    dissemination.early.keep(field, about: subject, base: base, from: origin, in: &context)
+    return true
+  }
+
+  /// Merges the kept updates that apply by now.
+  mutating func mergeEarlyUpdates() {
+    while let early = dissemination.early.takeReady(in: &context) {
+      let bytes = early.bytes
+      do throws(WireError) {
+        if early.base == nil {
+          _ = try merge(try ReceivedUpdate(from: bytes.rawSpan), from: early.origin)
+        } else {
+          try merge(try MemberRecordDelta(from: bytes.rawSpan), from: early.origin)
+        }
+      } catch {
+        context.counters.rejectedMalformedDatagram += 1
+      }
+    }
+  }
+
   // MARK: Updates about this member
 
   private mutating func mergeOwn(_ received: borrowing ReceivedUpdate) throws(WireError) {

@@ -26,7 +26,8 @@ extension Engine {
     var isUnknownSender: Bool
     let wasDead = context.members.find(sender).map { context.members.status($0) == .dead } ?? false
     let incarnation = context.members.me.incarnation
-    let origin: UpdateOrigin
+    // When the updates of a broadcast tree's datagram arose.
+    var bornAt: Instant?
     do throws(WireError) {
       header = try DatagramHeader(from: &reader)
       fieldBytes = reader.remaining
@@ -58,8 +59,19 @@ extension Engine {
         return
       }
       differing = header.type == .digest ? try context.members.table.digest.differences(from: &reader) : nil
-      origin = UpdateOrigin(source: UpdateSource(header), teller: sender)
+      var extraAge: Nanoseconds = 0
       while let field = try reader.nextField() {
+        if header.type == .tree, field.tag == FieldTag.age {
+          let trip = context.roundTrip(to: context.farRegion(of: sender)).smoothed / 2
+          bornAt = context.now.earlier(by: try UpdateAge.read(field.bytes) + trip)
+          continue
+        }
+        if field.tag == FieldTag.extraAge {
+          extraAge = try UpdateAge.read(field.bytes)
+          continue
+        }
+        let origin = UpdateOrigin(source: UpdateSource(header), teller: sender, bornAt: bornAt?.earlier(by: extraAge))
+        extraAge = 0
         // From an unknown sender, accept only its own record. Skip all other fields until that record has made the
         // sender a member.
         if isUnknownSender, try !field.isRecord(of: sender) { continue }
@@ -77,7 +89,7 @@ extension Engine {
     }
     if header.type == .tree {
       let fields = bytes.extracting((bytes.byteCount - fieldBytes)...)
-      dissemination.passOn(fields, header: header, from: sender, in: &context)
+      dissemination.passOn(fields, header: header, bornAt: bornAt, from: sender, in: &context)
       return
     }
     if header.type == .ack, acknowledged(header.sequence, by: sender, over: way) { return }
@@ -121,17 +133,18 @@ extension Engine {
       guard ReceivedUpdate.isKnown(field.bytes) else { return }
       let update = try ReceivedUpdate(from: field.bytes)
       claim = update.claim
-      _ = try merge(update, from: origin)
+      let isKept = update.kind != .alive && keepsIfEarly(field, about: claim.id, base: nil, from: origin)
+      if !isKept { _ = try merge(update, from: origin) }
     case FieldTag.change:
       let change = try MemberRecordDelta(from: field.bytes)
       claim = change.claim
-      try merge(change, from: origin)
+      if !keepsIfEarly(field, about: claim.id, base: change.base, from: origin) { try merge(change, from: origin) }
     case FieldTag.cut where origin.source == .tree:
       return detector.cutReported(try RegionReachabilityReport(from: field.bytes), in: &context)
     case FieldTag.feed where origin.source == .tree: return invited(by: origin.teller)
     default: return
     }
-    if origin.source == .handover { dissemination.gather(field, about: claim.id, in: &context) }
+    if origin.source == .handover { dissemination.gather(field, about: claim.id, bornAt: origin.bornAt, in: &context) }
   }
 
   private mutating func answer(

@@ -3,11 +3,12 @@ extension Engine {
   /// Pings a target because another member has asked for help with its probe: three pings, one timeout apart. If the
   /// target answers none, the other member gets a nack.
   mutating func relay(_ header: DatagramHeader, requester: SlotIndex) {
-    guard let target = context.members.find(header.target), target != context.members.myIndex, !context.pings.isFull
-    else {
+    guard let target = context.members.find(header.target), target != context.members.myIndex else {
       context.send(.nack, sequence: header.sequence, to: requester)
       return
     }
+    // An overloaded helper stays silent, because a nack would count as evidence against the target.
+    guard !context.pings.isFull else { return }
     // The asking member has missed a goodbye, and would take a plain nack as evidence of a death.
     guard context.members.status(target) != .left else {
       return context.send(.nack, sequence: header.sequence, to: requester, tellingOf: target)

@@ -110,6 +110,7 @@ package struct Engine: ~Copyable {
   }
 
   mutating func end(_ outbox: inout Outbox) {
+    mergeEarlyUpdates()
     let hasVoteChanged = condition.noteBlankVote(hasBlankVote)
     if condition.isCalledBack(in: context) || hasVoteChanged { watchCondition() }
     followChanges()
@@ -187,7 +188,9 @@ package struct Engine: ~Copyable {
       case .joiner: if joiner.timerDue(key: timer.key, in: &context) { downloadFailed() }
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
-      case .news: dissemination.flushBatch(in: &context)
+      case .news: dissemination.batchTimerFired(in: &context)
+      case .catchUp: dissemination.finishCatchUps(in: &context)
+      case .ringChange: detector.planProbeByNewRing(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination:
         coordination.coordinationDue(in: &context)
@@ -277,7 +280,7 @@ package struct Engine: ~Copyable {
     case .dialRequest: context.streams[StreamID(timer.key)]?.isReversible != true
     case .cut: detector.unreachableRegions[UInt32(truncatingIfNeeded: timer.key)] == nil
     case .probe, .suspicion, .gossip, .seeds, .heal, .reap, .comeback, .farewell, .sweep, .compare, .metadata,
-      .news, .coordination, .standIn, .checkRound, .cohort:
+      .news, .coordination, .standIn, .checkRound, .cohort, .catchUp, .ringChange:
       false
     }
   }

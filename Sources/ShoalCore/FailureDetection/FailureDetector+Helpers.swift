@@ -13,6 +13,7 @@ extension FailureDetector {
       recruit(helper, for: position, target, in: &context)
     }
     guard wanted > 0 else { return }
+    if probes[position].helpers.count < wanted { recruitLikelyHelper(for: position, target, in: &context) }
     // After a mass failure, most random helpers would be dead.
     if probes[position].region == nil || sweep?.isRefusal == true, let survivors = sweep?.survivors.latest,
       !survivors.isEmpty
@@ -51,10 +52,23 @@ extension FailureDetector {
       guard let index = context.members.find(probes[position].helpers[helper]) else { continue }
       ask(index, for: position, in: &context)
     }
+    // The first likely helper may have just died, and the other helpers may all be behind a firewall.
+    if !probes[position].helpers.isEmpty { recruitLikelyHelper(for: position, target, in: &context) }
     guard let region = probes[position].region, !probes[position].helpers.isEmpty,
       !hasNack(probes[position], from: region, in: context)
     else { return }
     recruit(Self.helpersNearTarget, in: region, for: position, target, in: &context)
+  }
+
+  /// Asks one more helper that is likely to reach a target of this region: a server if this member is a worker, or else
+  /// one that has helped lately.
+  private mutating func recruitLikelyHelper(for position: Int, _ target: SlotIndex, in context: inout EngineContext) {
+    let probe = probes[position]
+    guard context.uses(.adaptiveTimeout), probe.region == nil,
+      let helper = likelyHelpers.drawServer(for: probe, in: &context)
+        ?? likelyHelpers.drawProven(for: probe, in: &context)
+    else { return }
+    recruit(helper, for: position, target, in: &context)
   }
 
   /// Asks a member of another region to ping a suspect of this region, without waiting for it. An ack ends the

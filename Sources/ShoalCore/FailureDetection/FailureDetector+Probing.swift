@@ -60,19 +60,43 @@ extension FailureDetector {
     let milliseconds = max(1, interval / .milliseconds(1))
     let next = AlignedProbing.next(after: probeEpoch, current: context.time.wallMilliseconds / milliseconds)
     probeEpoch = next.epoch
+    // After the wall clock was set back, the probe is due after a whole period at the earliest.
+    let earliest = context.now + (next.hasJumped ? interval : 0)
+    let start = max(earliest, context.now + wait(forPhase: 0, in: context))
+    // A change of the ring changes the target, and each target has its own moment in the period.
+    guard !ring.hasChange(dueBy: start) else { return context.timers.set(.ringChange, at: start) }
+    context.timers.set(.probe, at: max(earliest, probeTime(myself: myself, in: context)))
+  }
+
+  /// Plans the probe of a period at whose start the ring changes.
+  mutating func planProbeByNewRing(in context: inout EngineContext) {
+    guard context.phase == .admitted, let myIndex = context.members.myIndex else { return }
+    ring.settle(now: context.now, in: context.members.table)
+    context.timers.set(.probe, at: probeTime(myself: myIndex, in: context))
+  }
+
+  /// When this member probes its target in the period `probeEpoch`.
+  private mutating func probeTime(myself: SlotIndex, in context: borrowing EngineContext) -> Instant {
     var target = myself
     if let position = ring.position(of: myself, in: context.members.table) {
-      let offset = AlignedProbing.offset(epoch: next.epoch, count: ring.count)
+      let offset = AlignedProbing.offset(epoch: probeEpoch, count: ring.count)
       target = ring.target(from: position, distance: offset, in: context.members.table) ?? myself
     }
+    let milliseconds = max(1, context.settings.probeInterval / .milliseconds(1))
     let phase = AlignedProbing.phase(of: context.members.id(target), count: ring.count, interval: milliseconds)
-    let (start, overflow) = next.epoch.multipliedReportingOverflow(by: milliseconds)
+    return context.now + wait(forPhase: phase, in: context)
+  }
+
+  /// The time until a moment in the period `probeEpoch`. It is at most two periods, even if the wall clock is wrong.
+  ///
+  /// - Parameter phase: milliseconds from the start of the period.
+  private func wait(forPhase phase: UInt64, in context: borrowing EngineContext) -> Nanoseconds {
+    let interval = context.settings.probeInterval
+    let milliseconds = max(1, interval / .milliseconds(1))
+    let (start, overflow) = probeEpoch.multipliedReportingOverflow(by: milliseconds)
     let due = overflow ? context.time.wallMilliseconds : start &+ phase
     let wait = due > context.time.wallMilliseconds ? min(due - context.time.wallMilliseconds, 2 * milliseconds) : 0
-    // The next probe is due within two periods, even if the wall clock is wrong. After the wall clock was set back, the
-    // probe is due after a whole period at the earliest.
-    let bounded = min(2 * interval, .milliseconds(wait) - min(.milliseconds(wait), context.time.wallFraction))
-    context.timers.set(.probe, at: context.now + (next.hasJumped ? max(interval, bounded) : bounded))
+    return min(2 * interval, .milliseconds(wait) - min(.milliseconds(wait), context.time.wallFraction))
   }
 
   // MARK: The steps of a probe
@@ -267,6 +291,7 @@ extension FailureDetector {
     let probe = probes.remove(at: position)
     closeStream(of: probe, in: &context)
     noteForSweep(probe, in: &context)
+    likelyHelpers.noteFailure(of: probe)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
     let paths = evidence(of: probe, in: context).paths

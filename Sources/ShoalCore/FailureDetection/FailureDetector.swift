@@ -27,6 +27,7 @@ struct FailureDetector {
   var lastCallPings = 0
   var damping: FlapDamping
   var indirectRoutes = IndirectRoutes()
+  var likelyHelpers = LikelyHelpers()
   var unreachableRegions = UnreachableRegions()
   var loss = PacketLossDetector()
   var streams = TCPOutageDetector()

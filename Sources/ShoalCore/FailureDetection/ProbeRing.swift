@@ -80,6 +80,9 @@ struct ProbeRing {
     make(min(due, Self.changesAtOnce), in: table)
   }
 
+  /// Whether a change of the ring is due by an instant.
+  func hasChange(dueBy instant: Instant) -> Bool { batches.first.map { $0.due <= instant } ?? false }
+
   /// The number of changes of the ring that are not applied yet.
   var changeCount: Int { changes.count }
 

@@ -12,6 +12,9 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// How long the list of possible coordinators must be unchanged before a member takes over. Default 200 ms, 10 ms to
   /// 1 min. A lower value speeds up failover, but members more often act on a list that is about to change.
   public var settleTime: Duration = .milliseconds(200)
+  /// The longest wait of a successor for that list to stay unchanged, as a multiple of `settleTime`. Default 5, 1 to
+  /// 100,000. With 1, a rolling deploy does not slow down a failover. The first election waits without a limit.
+  public var settleLimitFactor: Int = 5
 
   /// The voters. A coordinator needs the votes of a majority of them. Default none. Give all servers the same quorum.
   /// A member without one learns the quorum of its cluster, and is a worker there.
@@ -44,6 +47,8 @@ public struct CoordinationConfiguration: Sendable, Hashable {
     try ConfigurationError.require(
       settleTime >= .milliseconds(10) && settleTime <= .seconds(60), "coordination.settleTime", settleTime,
       "10 ms to 1 min")
+    try ConfigurationError.require(
+      (1...100_000).contains(settleLimitFactor), "coordination.settleLimitFactor", settleLimitFactor, "1 to 100000")
     try quorum.validate()
     try ConfigurationError.require(
       role != .server || quorum != .none && isEnabled, "coordination.role", "server",

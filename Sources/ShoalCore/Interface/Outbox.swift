@@ -30,6 +30,8 @@ package struct Outbox {
   package internal(set) var pingResults: [PingResult] = []
   /// Only the log of observations reads these, so they give the driver no work and do not count for `isEmpty`.
   package internal(set) var linkFindings: [LinkFinding] = []
+  /// How long the updates that this call has applied took from their origins. Each comes with an event.
+  package internal(set) var updateDelays: [Nanoseconds] = []
   package internal(set) var warnings: [OperatorWarning] = []
   /// Request to look up the address that this machine uses towards an endpoint, and to perform `setEndpoint` with it.
   /// Set when this node hears no other member, or has only a loopback address, because the machine may have another
@@ -150,6 +152,7 @@ package struct Outbox {
     Self.clear(&handovers)
     Self.clear(&pingResults)
     Self.clear(&linkFindings)
+    Self.clear(&updateDelays)
     // The driver may still hold these, so no capacity is kept.
     Self.clear(&events, keeping: 0)
     Self.clear(&warnings, keeping: 0)

@@ -39,6 +39,8 @@ struct UpdateOrigin {
   let source: UpdateSource
   /// The member that sent the update; `.unknown` when there is none.
   var teller = NodeID.unknown
+  /// When the update arose, by this member's clock; nil unless it has come with an `UpdateAge`.
+  var bornAt: Instant?
 
   /// An update that begins at this member.
   static var here: UpdateOrigin { UpdateOrigin(source: .here) }

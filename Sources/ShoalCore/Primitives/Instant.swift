@@ -15,6 +15,9 @@ package struct Instant: Hashable, Comparable, Sendable, BitwiseCopyable {
     return Instant(nanoseconds: overflow ? .max : sum)
   }
 
+  /// The instant that lies `span` before this one, or the earliest instant.
+  func earlier(by span: Nanoseconds) -> Instant { Instant(nanoseconds: nanoseconds - min(nanoseconds, span)) }
+
   /// The earlier of two deadlines; nil stands for none.
   package static func earlier(_ first: Instant?, _ second: Instant?) -> Instant? {
     guard let first, let second else { return first ?? second }

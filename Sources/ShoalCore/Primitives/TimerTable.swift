@@ -146,6 +146,10 @@ package enum TimerKind: UInt8, BitwiseCopyable, Sendable {
   case cut
   /// Probe further members after a mass failure.
   case sweep
+  /// Send a joiner the changes that broadcast trees may have missed.
+  case catchUp
+  /// Bring the probe order up to date at the start of a period, and plan that period's probe by it.
+  case ringChange
 }
 
 /// What a timer waits for, where timers of one kind serve several settings.

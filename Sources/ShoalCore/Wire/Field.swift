@@ -41,6 +41,10 @@ package enum FieldTag {
   package static let joinsOnly: UInt8 = 19
   /// Field of a joiner's admission: the name of an absent voter, as text.
   package static let voterName: UInt8 = 20
+  /// Field of a broadcast tree's datagram: the `UpdateAge` of its updates; absent before release 0.7.
+  package static let age: UInt8 = 21
+  /// Field of a broadcast tree's datagram: by how much the next update is older than the others, an `UpdateAge`.
+  package static let extraAge: UInt8 = 22
 
   /// Field of a member's record: one of the member's tags, as name and value. There are at most
   /// `RecordLimits.tagCount`, sorted by name.

@@ -8,7 +8,7 @@
 /// | varint | how many leading bytes of the older body stay |
 /// | rest | what follows them in the newer body |
 ///
-/// A member that does not have the older version skips the change, and gets the record by repair.
+/// A member that does not have the older version keeps the change until that version arrives (`EarlyUpdates`).
 package struct MemberRecordDelta: ~Escapable {
   package let claim: MembershipUpdate.Claim
   /// The incarnation of the older record that the change builds on.

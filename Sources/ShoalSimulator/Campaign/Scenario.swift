@@ -60,6 +60,14 @@ public struct Scenario: Sendable, Hashable {
   /// Longest lifetime of tombstones (records of gone members) for which a scenario waits at its end. If they live
   /// longer, their removal is not checked.
   static let awaitedLifetime = Duration.seconds(120)
+  /// The steady rate of updates amid which a third of the scenarios that may change tags play for up to 20 s.
+  var background: (updatesPerSecond: Int, time: Range<Duration>)? {
+    var random = PRNG(seed: StableHash.combine(seed, 14))
+    guard allowed.contains(.changeTags), random.below(3) == 0 else { return nil }
+    let start = length * random.below(4) / 5
+    return (5 + random.below(56), start..<min(length, start + .seconds(20)))
+  }
+
   /// The unit in which campaigns give the length of a scenario.
   public static let tick = Duration.milliseconds(100)
 
@@ -120,7 +128,13 @@ extension Scenario: CustomStringConvertible {
         ?? "no messages",
       placement.map { "placement: \($0.partitions) partitions, \($0.copies) copies" } ?? "no placement",
       "kinds of fault: \(kinds); \(faults.count) in all",
-    ]
+    ] + [backgroundText].compactMap(\.self)
+  }
+
+  private var backgroundText: String? {
+    background.map { rate, time in
+      "\(rate) updates a second from \(SimulationClock.text(time.lowerBound)) to \(SimulationClock.text(time.upperBound))"
+    }
   }
 
   private var coordinationText: String {

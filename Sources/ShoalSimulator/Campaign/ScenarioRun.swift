@@ -35,6 +35,9 @@ struct ScenarioRun {
     world.schedule(scenario.faults.filter { fault in loss?.isDisturbed(by: fault) != true })
     world.start(scenario.nodeCount, seeds: scenario.seedCount)
     if let messages = scenario.messages { world.sendMessages(messages, until: scenario.length) }
+    if let (rate, time) = scenario.background {
+      world.after(time.lowerBound) { $0.publishUpdates(perSecond: rate, until: time.upperBound) }
+    }
     let random = PRNG(seed: StableHash.combine(scenario.seed, 7))
     if hasStores {
       world.callStores(placements.stores, until: scenario.length, random: random)

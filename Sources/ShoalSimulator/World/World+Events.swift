@@ -52,6 +52,7 @@ extension World {
       departures[departure].observe(event.kind, by: node.index, at: clock)
     }
     guard checks == .all else { return }
+    if let subject { noteUpdate(event, about: subject, member: member) }
     safety.observe(
       event, at: node, subject: facts(about: subject, name: member.name), expectations: expectations,
       now: clock)
@@ -105,7 +106,7 @@ extension World {
   }
 
   /// What failure detection must achieve now; nil when a node was paused or cut off lately.
-  private var expectations: FailureDetectionChecker.Expectations? {
+  var expectations: FailureDetectionChecker.Expectations? {
     guard tally.paused == 0, active.allSatisfy({ !$0.fault.kind.disturbs }) else { return nil }
     if let lastDisturbance, clock.since(lastDisturbance) <= Self.calmAfter { return nil }
     // Nodes that probe more than once a second, as on one machine, have shorter suspicions, and so tolerate less loss.

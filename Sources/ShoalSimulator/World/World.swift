@@ -63,6 +63,7 @@ public final class World {
   var trace = DeterminismTraceHash()
   package var log = SimulationEventLog()
   var safety = SafetyChecks()
+  var deliveries = UpdateDeliveryChecker()
   var tally = DistinctViewCounter()
   var seals = EncryptionChecker()
   var departures: [Departure] = []
@@ -250,6 +251,7 @@ public final class World {
     if case .checkpoint = event {} else { eventsHandled += 1 }
     causes?.begin(event, order: order, in: self)
     handle(event)
+    if checks == .all { checkUpdateDeliveries() }
     causes?.end(in: self)
     if eventsHandled % 4_096 == 0 { onProgress?(self) }
     if !unobserved.isEmpty || !unhandled.isEmpty || !unreported.isEmpty { tellObserver() }

@@ -10,7 +10,7 @@ import Testing
   /// The longest time until all members know of the death, for crashes at many moments of a probe period.
   private func slowest(after change: Change, nodes: Int) -> Duration {
     var slowest = Duration.zero
-    for moment in 0..<20 {
+    for moment in 0..<40 {
       let world = World(seed: UInt64(moment + 1), sealing: .counted)
       world.start(nodes)
       world.run(until: \.isOneView, limit: .seconds(60))
@@ -26,7 +26,7 @@ import Testing
         world.run(until: { $0.members(at: "node-1").contains { $0.name == "late" } }, limit: .seconds(10))
         victim = "late"
       }
-      world.run(for: .milliseconds(90 * (moment % 11)))
+      world.run(for: .milliseconds(90 * (moment % 11) + 1_000 * (moment / 10)))
       world.crash(victim)
       let time = world.run(until: { $0.everyone(holds: victim, as: .dead) }, limit: .seconds(30))
       slowest = max(slowest, time ?? .seconds(30))
@@ -36,9 +36,9 @@ import Testing
 
   @Test(
     "every member is probed in every period, whatever has just changed", .enabled(if: isOptimised),
-    arguments: Change.allCases, [7, 20])
+    arguments: Change.allCases, [6, 7, 20])
   func killed(after change: Change, nodes: Int) {
     let time = slowest(after: change, nodes: nodes)
-    #expect(time < .milliseconds(1_400), "\(change), \(nodes) nodes: \(time)")
+    #expect(time < .milliseconds(1_200), "\(change), \(nodes) nodes: \(time)")
   }
 }

@@ -110,19 +110,19 @@ import Testing
   }
 
   @Test(
-    "twenty updates a second are gathered at a root: few trees, and everybody learns all of them",
+    "a hundred updates a second are gathered at a root: about twenty trees a second, and everybody learns all of them",
     .enabled(if: isOptimised))
   func busy() {
     let world = Self.formed(100, seed: 6, configuration: .lan)
     world.run(for: .seconds(10))
     func trees() -> UInt64 { world.nodes.reduce(0) { $0 + $1.engine.counters.treesStarted } }
     let before = trees()
-    for round in 0..<200 {
+    for round in 0..<1_000 {
       world.setTags(["news": "\(round)"], of: "node-\(round % 100)")
-      world.run(for: .milliseconds(50))
+      world.run(for: .milliseconds(10))
     }
-    #expect(trees() - before <= 60)
-    #expect(world.run(until: \.isOneView, limit: .seconds(2)) != nil)
+    #expect(trees() - before <= 220)
+    #expect(world.run(until: \.isOneView, limit: .milliseconds(100)) != nil)
   }
 
   @Test("a member that leaves is known to have left everywhere before it stops")

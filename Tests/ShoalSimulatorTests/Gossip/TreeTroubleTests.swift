@@ -11,7 +11,7 @@ import Testing
     return world
   }
 
-  @Test("what is over the budget of trees goes by plain gossip, and everybody learns the last of it")
+  @Test("what is over the budget of trees waits for the next batch, and everybody learns the last of it")
   func overBudget() {
     // The cluster is too small for a root that gathers updates.
     let world = Self.formed(8, seed: 1)
@@ -20,9 +20,9 @@ import Testing
       world.run(for: .milliseconds(5))
     }
     let counters = world.node(named: "node-3")?.engine.counters ?? EngineCounters()
-    #expect(counters.treesStarted <= 61)
-    #expect(counters.gossipSent > 0)
-    #expect(world.run(until: \.isOneView, limit: .seconds(5)) != nil)
+    #expect(counters.treesStarted <= 30)
+    #expect(counters.gossipSent == 0)
+    #expect(world.run(until: \.isOneView, limit: .milliseconds(70)) != nil)
     #expect(world.members(at: "node-0").first { $0.name == "node-3" }?.tags == ["news": "199"])
   }
 

@@ -46,6 +46,7 @@ type cluster struct {
 	heldDead    map[string]bool
 	lastJoinErr error
 	watch       *watch
+	updates     map[string][]*watch // by the name of the member that has published
 }
 
 // node is one member, and the delegate that memberlist asks for its metadata and tells of others.

@@ -11,29 +11,38 @@ import (
 // watch records when each other node learns one thing about one member.
 type watch struct {
 	subject  *node
-	metadata []byte // nil: that the member is gone
+	metadata []byte // what the member has published; later values are higher
 	started  time.Time
 	learned  map[int]time.Duration
 	done     chan struct{} // closed when everybody else has learned it
 }
 
 // expectGone watches a member that is about to crash or leave. Deaths are counted anew from here.
-func (c *cluster) expectGone(subject *node) *watch { return c.begin(subject, nil) }
-
-// expectMetadata watches a member that is about to publish.
-func (c *cluster) expectMetadata(subject *node, metadata []byte) *watch {
-	return c.begin(subject, metadata)
-}
-
-func (c *cluster) begin(subject *node, metadata []byte) *watch {
+func (c *cluster) expectGone(subject *node) *watch {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	c.heldDead = map[string]bool{}
-	c.watch = &watch{
+	c.watch = newWatch(subject, nil)
+	return c.watch
+}
+
+// expectMetadata watches a member that is about to publish.
+func (c *cluster) expectMetadata(subject *node, metadata []byte) *watch {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.updates == nil {
+		c.updates = map[string][]*watch{}
+	}
+	w := newWatch(subject, metadata)
+	c.updates[subject.name()] = append(c.updates[subject.name()], w)
+	return w
+}
+
+func newWatch(subject *node, metadata []byte) *watch {
+	return &watch{
 		subject: subject, metadata: metadata, started: time.Now(), learned: map[int]time.Duration{},
 		done: make(chan struct{}),
 	}
-	return c.watch
 }
 
 // isDone waits for everybody.
@@ -81,7 +90,7 @@ func (n *node) NotifyJoin(member *memberlist.Node) {
 		default:
 		}
 	}
-	if w := c.watch; w != nil && w.metadata == nil && member.Name == w.subject.name() {
+	if w := c.watch; w != nil && member.Name == w.subject.name() {
 		delete(w.learned, n.index)
 	}
 }
@@ -99,7 +108,7 @@ func (n *node) NotifyLeave(member *memberlist.Node) {
 	switch {
 	case isIsolated(n.address()): // What a node concludes without a network does not count.
 	case w != nil && n == w.subject: // Who has crashed may think what it likes.
-	case w != nil && w.metadata == nil && member.Name == w.subject.name():
+	case w != nil && member.Name == w.subject.name():
 		w.note(n, len(c.nodes)-1)
 	default:
 		c.heldDead[member.Name] = true
@@ -110,10 +119,11 @@ func (n *node) NotifyUpdate(member *memberlist.Node) {
 	c := n.cluster
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	w := c.watch
-	if w != nil && w.metadata != nil && n != w.subject && member.Name == w.subject.name() &&
-		bytes.Equal(member.Meta, w.metadata) {
-		w.note(n, len(c.nodes)-1)
+	// A later value stands for the earlier ones that it has replaced.
+	for _, w := range c.updates[member.Name] {
+		if n != w.subject && bytes.Compare(member.Meta, w.metadata) >= 0 {
+			w.note(n, len(c.nodes)-1)
+		}
 	}
 }
 

@@ -10,7 +10,7 @@ func printHelp() {
 	fmt.Fprintf(os.Stdout, `OVERVIEW: Real, sealed memberlist nodes in one process, measured like Shoal's.
 
 USAGE: memberlist SCENARIO [--nodes N] [--runs R] [--seed S] [--limit SECONDS] [--json FILE] [--duration SECONDS]
-                           [--crash mute|killed] [--suspicion MULTIPLE]
+                           [--crash mute|killed] [--suspicion MULTIPLE] [--rate UPDATES]
 
 SCENARIOS:
 `)
@@ -33,6 +33,7 @@ OPTIONS:
                        at 50 nodes, 90 s at 100, 120 s at 200, 150 s at 500. A shorter time misses some or all of them.
   --crash KIND         detect: mute (its sockets stay open, but nothing is read, answered or sent any more) or killed (its
                        sockets are closed without a farewell, so that the port refuses). Default mute.
+  --rate UPDATES       disseminate: updates per second for 5 s, each from a random member. Default 0, for a single update.
   --suspicion MULTIPLE memberlist's SuspicionMult: the shortest suspicion lasts this multiple of log10(N) seconds. Default 4.
   --faults LIST        views: EFFECT:MILLISECONDS:GAP:COUNT, separated by commas. The effects are killed, silent, cut,
                        freeze, pause and loss; see shoal-bench views. A paused node's reads and writes block.

@@ -28,6 +28,7 @@ type options struct {
 	limit    time.Duration
 	duration time.Duration // 0: the scenario's own
 	crash    string
+	rate     int // updates per second; 0: a single update
 	// suspicion is memberlist's SuspicionMult.
 	suspicion int
 	faults    string
@@ -80,6 +81,7 @@ func parse(arguments []string) (scenario, options, error) {
 	limit := flags.Int("limit", 120, "")
 	duration := flags.Int("duration", 0, "")
 	flags.StringVar(&o.crash, "crash", "mute", "")
+	flags.IntVar(&o.rate, "rate", 0, "")
 	flags.IntVar(&o.suspicion, "suspicion", 4, "")
 	flags.StringVar(&o.faults, "faults", "cut:4000:0:1", "")
 	flags.StringVar(&o.json, "json", "-", "")
@@ -115,6 +117,8 @@ func parse(arguments []string) (scenario, options, error) {
 		return scenario{}, o, fmt.Errorf("--limit must be at least 1 second, but is %d", *limit)
 	case o.duration < 0:
 		return scenario{}, o, fmt.Errorf("--duration must not be negative, but is %d", *duration)
+	case o.rate < 0 || o.rate > 1000:
+		return scenario{}, o, fmt.Errorf("--rate must be 0 to 1000, but is %d", o.rate)
 	case o.suspicion < 1:
 		return scenario{}, o, fmt.Errorf("--suspicion must be at least 1, but is %d", o.suspicion)
 	case chosen.name == "isolate" && o.nodes <= 2*isolatedCount:

@@ -75,7 +75,7 @@ func spawn(chosen scenario, o options, seed int64) (outcome, error) {
 	seconds := func(d time.Duration) string { return strconv.Itoa(int(d / time.Second)) }
 	command := exec.Command(program, chosen.name, "--one", "--nodes", strconv.Itoa(o.nodes),
 		"--seed", strconv.FormatInt(seed, 10), "--limit", seconds(o.limit), "--duration", seconds(o.duration),
-		"--crash", o.crash, "--suspicion", strconv.Itoa(o.suspicion))
+		"--crash", o.crash, "--suspicion", strconv.Itoa(o.suspicion), "--rate", strconv.Itoa(o.rate))
 	var output bytes.Buffer
 	command.Stdout = &output
 	command.Stderr = os.Stderr

@@ -13,6 +13,8 @@ import (
 )
 
 const (
+	// updateTime is for how long updates are published with --rate.
+	updateTime = 5 * time.Second
 	// leaveTimeout is for memberlist to send its farewell.
 	leaveTimeout = 5 * time.Second
 	// aftermath is how long verdicts that a death brings about by mistake may take to show.
@@ -264,16 +266,39 @@ func disseminate(o options, c *cluster, s samples) error {
 	if err := c.form(o.limit); err != nil {
 		return err
 	}
-	publisher := c.pickOne(o.seed)
-	progress("%s publishes", publisher.name())
-	metadata := binary.BigEndian.AppendUint64(nil, uint64(o.seed))
-	publisher.metadata.Store(&metadata)
+	count := o.rate * int(updateTime/time.Second)
+	if count == 0 {
+		count = 1
+	}
+	progress("publishing %d updates", count)
+	var watches []*watch
+	start := time.Now()
+	for number := 0; number < count; number++ {
+		time.Sleep(time.Until(start.Add(updateTime * time.Duration(number) / time.Duration(count))))
+		watches = append(watches, publish(o, c, c.pickOne(o.seed+int64(number)), uint64(number+1)))
+	}
+	for _, w := range watches {
+		if err := addSpread(o, c, w, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func publish(o options, c *cluster, publisher *node, value uint64) *watch {
+	metadata := binary.BigEndian.AppendUint64(nil, value)
 	w := c.expectMetadata(publisher, metadata)
+	publisher.metadata.Store(&metadata)
 	go func() {
 		if err := publisher.list.UpdateNode(o.limit); err != nil {
 			progress("%s: %v", publisher.name(), err)
 		}
 	}()
+	return w
+}
+
+// addSpread waits until everybody has an update, and adds its times.
+func addSpread(o options, c *cluster, w *watch, s samples) error {
 	isDone := w.isDone(o.limit)
 	times := c.times(w)
 	others := o.nodes - 1

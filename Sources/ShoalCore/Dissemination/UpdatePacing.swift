@@ -1,0 +1,44 @@
+/// Decides when this member sends its batch of updates, so that the whole cluster keeps within a budget of broadcast
+/// trees. A tree costs each member the same packets, however many updates it carries.
+///
+/// ```
+/// the budget has room ─▶ send at once, by a tree of its own
+/// it has none         ─▶ send at most once in `batchInterval`, through the member that gathers updates
+/// ```
+/// Every tree reaches every member, so each member can count the cluster's trees by itself.
+package struct UpdatePacing {
+  package static let treesPerSecond: UInt64 = 20
+  /// How many trees may start at once after a rest. As many again may be owed, since batches are sent without room.
+  package static let treeBurst: UInt64 = 8
+  /// The time between two batches while the budget has no room. Batches alone stay a little below the budget.
+  package static let batchInterval = Nanoseconds.seconds(1) / 16
+  /// A batch of several datagrams postpones the next one by as many intervals, up to this number.
+  package static let intervalLimit = 4
+  /// Updates that arise within this time share one tree, even while the budget has room.
+  package static let gatherTime = Nanoseconds.milliseconds(1) / 2
+
+  private var trees = TokenBucket(perSecond: treesPerSecond, burst: 2 * treeBurst)
+  /// Suspicions, deaths and recoveries have a budget of their own, so that other updates do not delay them.
+  private var statusChanges = TokenBucket(perSecond: 4, burst: 8)
+  private var nextBatchAt = Instant.zero
+
+  package init() {}
+
+  package mutating func hasRoom(at now: Instant) -> Bool { trees.available(at: now) > Self.treeBurst }
+
+  /// Counts a tree that this member has started or received.
+  package mutating func noteTree(at now: Instant) { _ = trees.take(at: now) }
+
+  /// Counts a suspicion, a death or a recovery. Returns whether these are rare enough for each to be sent at once.
+  package mutating func noteStatusChange(at now: Instant) -> Bool { statusChanges.take(at: now) }
+
+  package mutating func noteBatch(datagrams: Int, at now: Instant) {
+    nextBatchAt = now + Self.batchInterval * UInt64(min(datagrams, Self.intervalLimit))
+  }
+
+  /// When to send an update that arises now.
+  package mutating func due(at now: Instant) -> Instant {
+    let soonest = now + Self.gatherTime
+    return hasRoom(at: now) ? soonest : max(soonest, nextBatchAt)
+  }
+}

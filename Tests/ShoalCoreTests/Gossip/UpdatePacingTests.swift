@@ -1,0 +1,29 @@
+import ShoalCore
+import Testing
+
+struct UpdatePacingTests {
+  private let start = Instant.zero + .seconds(100)
+
+  @Test("updates are sent at once until a burst of trees has used the budget, and then once in an interval")
+  func burst() {
+    var pacing = UpdatePacing()
+    for _ in 0..<UpdatePacing.treeBurst {
+      let due = pacing.due(at: start)
+      #expect(due == start + UpdatePacing.gatherTime)
+      pacing.noteTree(at: start)
+      pacing.noteBatch(datagrams: 1, at: start)
+    }
+    let due = pacing.due(at: start)
+    #expect(due == start + UpdatePacing.batchInterval)
+  }
+
+  @Test("after any flood, the budget has room again within half a second")
+  func recovery() {
+    var pacing = UpdatePacing()
+    for _ in 0..<10_000 { pacing.noteTree(at: start) }
+    pacing.noteBatch(datagrams: 100, at: start)
+    let (due, hasRoom) = (pacing.due(at: start), pacing.hasRoom(at: start + .milliseconds(500)))
+    #expect(due == start + .milliseconds(250))
+    #expect(hasRoom)
+  }
+}

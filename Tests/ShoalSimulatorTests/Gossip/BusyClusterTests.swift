@@ -1,0 +1,124 @@
+import ShoalCore
+import ShoalSimulator
+import TestSupport
+import Testing
+
+/// Updates in a cluster that has many of them, on a network without loss.
+@Suite(.enabled(if: isOptimised)) struct BusyClusterTests {
+  private static func formed(_ count: Int, seed: UInt64, network: NetworkConditions = .lan) -> World {
+    let world = World(seed: seed, network: network, sealing: .counted)
+    world.start(count)
+    world.run(until: \.isOneView, limit: .seconds(60))
+    world.run(for: .seconds(10))
+    return world
+  }
+
+  /// Changes a tag of a member. Returns the time until all running members have it.
+  private static func timeToSpread(from name: String, in world: World) throws -> Duration {
+    world.setTags(["news": "\(world.now)"], of: name)
+    let myself = try #require(world.node(named: name)).engine.myself
+    let time = world.run(
+      until: {
+        $0.nodes.allSatisfy { !$0.isAdmitted || $0.engine.member(myself.id)?.incarnation ?? 0 >= myself.incarnation }
+      },
+      limit: .seconds(10))
+    return time ?? .seconds(10)
+  }
+
+  @Test(
+    "an update takes a few milliseconds at 10 a second, and under a tenth of a second at 100",
+    arguments: [5, 10, 30, 100])
+  func paced(rate: Int) throws {
+    let world = Self.formed(40, seed: UInt64(rate))
+    world.publishUpdates(perSecond: rate)
+    for round in 1...20 {
+      world.run(for: .milliseconds(437))
+      #expect(try Self.timeToSpread(from: "node-\(round)", in: world) < .milliseconds(rate <= 10 ? 10 : 100))
+    }
+    #expect(world.violations == [])
+  }
+
+  @Test("changes that overtake each other are all applied, in order", arguments: 1...3)
+  func overtaking(seed: UInt64) {
+    var network = NetworkConditions.lan
+    network.jitter = .milliseconds(4)
+    let world = Self.formed(30, seed: seed, network: network)
+    var seen: [String: [String]] = [:]
+    world.onEvent = { _, node, event in
+      if case .updated(let member) = event, let value = member.tags["news"] { seen[node, default: []].append(value) }
+    }
+    for value in 1...5 {
+      world.setTags(["news": "\(value)"], of: "node-3")
+      world.run(for: .milliseconds(1))
+    }
+    world.run(for: .milliseconds(40))
+    #expect(seen.count == 30 && seen.values.allSatisfy { $0.last == "5" && $0 == $0.sorted() }, "\(seen)")
+  }
+
+  @Test("members that join and leave amid 100 updates a second miss none, and none misses them", arguments: 1...3)
+  func deploy(seed: UInt64) {
+    var network = NetworkConditions.lan
+    network.jitter = .milliseconds(2)
+    let world = Self.formed(30, seed: seed, network: network)
+    world.publishUpdates(perSecond: 100, until: world.now + .seconds(6))
+    for number in 5..<25 {
+      world.leave("node-\(number)")
+      world.join("new-\(number)", through: ["node-\(number % 3)"])
+      world.run(for: .milliseconds(300))
+    }
+    #expect(world.run(until: \.isOneView, limit: .milliseconds(300)) != nil)
+    world.run(for: .seconds(2))
+    #expect(world.violations == [])
+  }
+
+  @Test("a gathering member that crashes takes no update along", arguments: 1...3)
+  func gathererCrashes(seed: UInt64) throws {
+    let world = Self.formed(30, seed: seed)
+    // The gathering member changes every ten seconds of the wall clock.
+    world.publishUpdates(perSecond: 100, until: world.now + .seconds(2))
+    world.run(for: .seconds(1))
+    let before = world.nodes.map { $0.engine.counters.treesStarted }
+    world.run(for: .seconds(1))
+    let started = zip(world.nodes, before).map { (name: $0.name, trees: $0.engine.counters.treesStarted - $1) }
+    let gatherer = try #require(started.max { $0.trees < $1.trees }).name
+    let authors = world.admitted.filter { $0 != gatherer }.prefix(10)
+    for name in authors {
+      world.setTags(["last": "word"], of: name)
+      world.run(for: .milliseconds(2))
+    }
+    world.crash(gatherer, .power)
+    world.run(for: .milliseconds(250))
+    for name in world.admitted {
+      #expect(world.members(at: name).count { $0.tags["last"] == "word" } == authors.count, "\(name)")
+    }
+  }
+
+  @Test("amid 100 updates a second, a death and a goodbye spread within milliseconds", arguments: 1...3)
+  func departures(seed: UInt64) {
+    let world = Self.formed(40, seed: seed)
+    world.publishUpdates(perSecond: 100)
+    world.run(for: .seconds(2))
+    world.leave("node-8")
+    #expect(world.run(until: { $0.everyone(holds: "node-8", as: .left) }, limit: .milliseconds(10)) != nil)
+    world.crash("node-9")
+    world.run(
+      until: { world in world.admitted.contains { world.status(of: "node-9", at: $0) == .dead } }, limit: .seconds(5))
+    #expect(world.run(until: { $0.everyone(holds: "node-9", as: .dead) }, limit: .milliseconds(10)) != nil)
+  }
+
+  @Test("a coordinator's successor does not wait for the end of a deploy", arguments: [(1, 450), (5, 1_250)])
+  func failover(factor: Int, milliseconds: Int) {
+    var configuration = CoreConfiguration.lan
+    configuration.coordination.settleLimitFactor = factor
+    let world = World(seed: 1, configuration: configuration, sealing: .counted)
+    world.start(12)
+    world.run(for: .seconds(10))
+    let former = world.coordinators
+    for number in 0..<50 {
+      world.after(.milliseconds(100 * number)) { $0.join("new-\(number)", through: $0.admitted.suffix(1)) }
+    }
+    for name in former { world.leave(name) }
+    let time = world.run(until: { !$0.coordinators.isEmpty && $0.coordinators != former }, limit: .seconds(10))
+    #expect(former.count == 1 && time.map { $0 < .milliseconds(milliseconds) } == true)
+  }
+}
