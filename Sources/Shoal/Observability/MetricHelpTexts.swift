@@ -23,7 +23,7 @@ enum MetricHelpTexts {
     "updates_sent": "Member updates sent.",
     "updates_applied": "Received member updates that contained new information.",
     "updates_stale": "Received member updates that contained nothing new.",
-    "updates_repaired": "Changes of the member list that anti-entropy brought, because gossip had missed this member.",
+    "updates_repaired": "Changes of the member list that anti-entropy brought before gossip did.",
     "changes_without_base":
       "Incremental updates skipped because this member lacks the member record that they change.",
     "gossip_sent": "Datagrams sent that carried only gossip.",

@@ -10,21 +10,21 @@ extension EngineContext {
   /// Stores a newer record of a known process, which is alive from then on.
   mutating func adopt(_ record: MemberRecord, at index: SlotIndex, from origin: UpdateOrigin) {
     let before = members.status(index)
-    let hasMoved = members.region(index) != record.location.region
+    let former = members.record(index).location
     traceArrivals.note(record, after: members.record(index), from: origin, at: now)
     members.adopt(record, at: index, now: time)
     let kind: MemberChange.Kind = before == .alive ? .updated : .recovered
-    enter(MemberChange(kind: kind, index: index, before: before, origin: origin, hasMoved: hasMoved))
+    enter(MemberChange(kind: kind, index: index, before: before, origin: origin), movedFrom: former)
   }
 
   /// Stores a newer record of a suspected member. The accusation has named the incarnation of this record already, so
   /// the record does not refute it, and the member stays suspected.
   mutating func complete(_ record: MemberRecord, at index: SlotIndex, from origin: UpdateOrigin) {
-    let hasMoved = members.region(index) != record.location.region
+    let former = members.record(index).location
     traceArrivals.note(record, after: members.record(index), from: origin, at: now)
     members.complete(record, at: index, now: time)
     enter(
-      MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin, hasMoved: hasMoved))
+      MemberChange(kind: .completed, index: index, before: members.status(index), origin: origin), movedFrom: former)
   }
 
   mutating func suspect(_ index: SlotIndex, incarnation: UInt64, evidence: Evidence, from origin: UpdateOrigin) {
@@ -67,14 +67,22 @@ extension EngineContext {
     members.publish(newer, now: time)
     enter(
       MemberChange(
-        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil,
-        hasMoved: older.location.region != myRegion))
+        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil),
+      movedFrom: older.location)
   }
 
   /// Sends the status of a member to the cluster once more, although it has not changed.
   mutating func tellAgain(_ index: SlotIndex) {
     let status = members.status(index)
     enter(MemberChange(kind: .repeated, index: index, before: status, origin: .here, altersView: false))
+  }
+
+  /// - Parameter former: the location that the member's previous record has named.
+  private mutating func enter(_ change: MemberChange, movedFrom former: MemberLocation) {
+    let location = members.record(change.index).location
+    var change = change
+    (change.hasMoved, change.hasChangedZone) = (former.region != location.region, former != location)
+    enter(change)
   }
 
   private mutating func enter(_ change: MemberChange) {

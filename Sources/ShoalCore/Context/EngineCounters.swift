@@ -15,7 +15,7 @@ package struct EngineCounters: NamedCounters, Sendable, Equatable {
   /// Received changes of member records that were not applied, because the version that they change has not arrived in time.
   /// The next comparison of member lists brings the whole record.
   package var changesWithoutBase: UInt64 = 0
-  /// Changes of the member list that a comparison of member lists has brought, because gossip had missed this member.
+  /// Changes of the member list that a comparison of member lists has brought before gossip did.
   package var updatesRepaired: UInt64 = 0
   package var updatesSent: UInt64 = 0
   package var gossipSent: UInt64 = 0

@@ -1,12 +1,15 @@
-/// A joiner that has just got the member list from this member, and the members that have changed since.
-struct JoinerCatchUp {
-  /// The most joiners and changes that are remembered. Anti-entropy brings the rest.
-  static let joinerLimit = 64
+/// A member that broadcast trees may miss for a moment, and the members that have changed in that moment.
+struct CatchUp {
+  /// The most receivers and changes that are remembered. Anti-entropy brings the rest.
+  static let receiverLimit = 64
   static let changeLimit = 256
-  /// How long broadcast trees may miss a joiner, besides the round trips: their senders have yet to hear of it.
-  static let window = Nanoseconds.milliseconds(150)
 
-  let joiner: NodeID
+  /// How long trees may miss a member that has joined or moved, because their senders have yet to hear of that.
+  static func window(in context: borrowing EngineContext) -> Nanoseconds {
+    .milliseconds(150) + 3 * context.longestRoundTripTimeout
+  }
+
+  let receiver: NodeID
   let due: Instant
   var changed: [SlotIndex] = []
 }
@@ -14,41 +17,43 @@ struct JoinerCatchUp {
 /// Closes the gap between a joiner's member list and the broadcast trees. An update that is on its way during the join is
 /// in neither. So the member that has served the list sends the joiner what it learns in the moment after.
 extension Dissemination {
-  mutating func beginCatchUp(of joiner: NodeID, in context: inout EngineContext) {
-    guard context.isUsingTrees, catchUps.count < JoinerCatchUp.joinerLimit else { return }
-    let due = context.now + JoinerCatchUp.window + 3 * context.longestRoundTripTimeout
-    catchUps.append(JoinerCatchUp(joiner: joiner, due: due))
+  mutating func beginCatchUp(of receiver: NodeID, in context: inout EngineContext) {
+    guard context.isUsingTrees, catchUps.count < CatchUp.receiverLimit else { return }
+    let due = context.now + CatchUp.window(in: context)
+    catchUps.append(CatchUp(receiver: receiver, due: due))
     context.timers.set(.catchUp, at: due)
   }
 
   mutating func noteForCatchUp(_ change: MemberChange, in context: borrowing EngineContext) {
     guard !change.origin.source.bringsOldUpdates, change.kind != .repeated else { return }
-    for place in catchUps.indices where catchUps[place].joiner != context.members.id(change.index) {
+    for place in catchUps.indices where catchUps[place].receiver != context.members.id(change.index) {
       let isNoted = catchUps[place].changed.contains(change.index)
-      if !isNoted, catchUps[place].changed.count < JoinerCatchUp.changeLimit {
+      if !isNoted, catchUps[place].changed.count < CatchUp.changeLimit {
         catchUps[place].changed.append(change.index)
       }
     }
   }
 
-  /// Sends the changes to the joiners whose time has come, or to all if this member is leaving.
+  /// Sends the changes to the receivers whose time has come, or to all if this member is leaving.
   mutating func finishCatchUps(in context: inout EngineContext) {
     let limit = context.phase == .leaving ? Instant(nanoseconds: .max) : context.now
     for catchUp in catchUps where catchUp.due <= limit { finish(catchUp, in: &context) }
     catchUps.removeAll { $0.due <= limit }
   }
 
-  private mutating func finish(_ catchUp: JoinerCatchUp, in context: inout EngineContext) {
-    guard let joiner = context.members.find(catchUp.joiner), context.members.status(joiner).isLiving else { return }
+  private mutating func finish(_ catchUp: CatchUp, in context: inout EngineContext) {
+    guard let receiver = context.members.find(catchUp.receiver), context.members.status(receiver).isLiving else {
+      return
+    }
     var batch = UpdateBatch()
     for index in catchUp.changed where context.members.isOccupied(index) {
       batch.append(index, from: context.members.table, bornAt: context.now)
     }
-    let position = RingRange.position(of: catchUp.joiner)
+    let position = RingRange.position(of: catchUp.receiver)
     for piece in batch.take(pieceBytes: pieceBytes(in: context)) {
       let parcel = tree.hold(piece.news.rawSpan, bornAt: nil)
       let range = RingRange(from: position, to: position &+ 1)
-      begin(TreeForward(head: catchUp.joiner, range: range, members: 1, parcel: parcel), to: joiner, in: &context)
+      begin(TreeForward(head: catchUp.receiver, range: range, members: 1, parcel: parcel), to: receiver, in: &context)
       tree.release(parcel)
     }
   }

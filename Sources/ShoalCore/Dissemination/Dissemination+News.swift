@@ -106,7 +106,7 @@ extension Dissemination {
     if isPaced, hasGathered { feedGatheredRecords(in: &context) }
     (batchDue, isUrgent, hasGathered) = (nil, false, false)
     let pieces = news.take(pieceBytes: pieceBytes(in: context))
-    pacing.noteBatch(datagrams: pieces.count, at: context.now)
+    pacing.noteBatch(datagrams: pieces.count, gatherers: gathererCount(in: context), at: context.now)
     for piece in pieces {
       if let gatherer {
         handOver(piece, to: gatherer, in: &context)
@@ -157,6 +157,11 @@ extension Dissemination {
   }
 
   // MARK: The member that gathers updates in a busy cluster
+
+  /// How many members gather updates at the same time: one in each region.
+  func gathererCount(in context: borrowing EngineContext) -> Int {
+    context.hasRegions ? context.members.locations.regions.count : 1
+  }
 
   /// The member that gathers updates; nil when it is this one, or the cluster is too small to have one.
   private mutating func otherGatherer(in context: inout EngineContext) -> SlotIndex? {

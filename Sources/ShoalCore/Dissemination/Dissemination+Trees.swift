@@ -8,6 +8,7 @@ extension Dissemination {
   mutating func startTree(_ fields: RawSpan, bornAt: Instant?, in context: inout EngineContext) {
     let isByZones =
       context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
+      && context.now >= ignoresZonesUntil
     startTree(fields, bornAt: bornAt, in: isByZones ? .everywhere : nil, in: &context)
   }
 
@@ -93,9 +94,15 @@ extension Dissemination {
     let usual = forwardRoundTrip.isSampled ? forwardRoundTrip.timeout(ceiling: longest) : 0
     let timeout = max(RingBroadcastTree.shortestTimeout, context.roundTripTimeout(to: region), usual)
     let wait = RingBroadcastTree.wait(afterSends: forward.sends, timeout: timeout)
-    // The gathering member acknowledges a handover with its next batch.
-    let gathering = forward.isHandover && forward.sends == 1 ? UpdatePacing.batchInterval : 0
+    let gathering = forward.isHandover ? gatheringTime(afterSends: forward.sends, in: context) : 0
     context.timers.set(.treeForward, key: UInt64(sequence), at: context.now + wait + gathering + patience)
+  }
+
+  /// How long the gathering member may hold the acknowledgement of a handover back. The first send waits for its usual
+  /// batch, and the repeat for its latest one.
+  private func gatheringTime(afterSends sends: Int, in context: borrowing EngineContext) -> Nanoseconds {
+    let usual = UpdatePacing.pause(datagrams: 1, gatherers: gathererCount(in: context))
+    return sends == 1 ? usual : UpdatePacing.longestPause - usual
   }
 
   /// How many copies of a datagram go to the next member of a broadcast tree. Each loss delays a whole branch by a
@@ -175,7 +182,11 @@ extension Dissemination {
     else {
       return true
     }
-    acknowledge(header.sequence, to: sender, in: &context)
+    let exchange = DatagramAttemptNumbering.number(of: header.sequence)
+    let isWaiting = handovers.contains {
+      $0.sender == sender && DatagramAttemptNumbering.number(of: $0.sequence) == exchange
+    }
+    if !isWaiting { acknowledge(header.sequence, to: sender, in: &context) }
     return false
   }
 
@@ -206,7 +217,8 @@ extension Dissemination {
     _ fields: RawSpan, header: DatagramHeader, bornAt: Instant?, from sender: NodeID, in context: inout EngineContext
   ) {
     guard answersFor(header, in: context) else { return }
-    if header.range.isWhole, hasGathered, handovers.count < AggregatorAssignment.unacknowledgedLimit {
+    // Releases before 0.7 send no age, and would take a late acknowledgement for a slow network.
+    if header.range.isWhole, hasGathered, bornAt != nil, handovers.count < AggregatorAssignment.unacknowledgedLimit {
       return handovers.append((sender, header.sequence))
     }
     acknowledge(header.sequence, to: sender, in: &context)

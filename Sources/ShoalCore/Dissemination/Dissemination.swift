@@ -25,7 +25,9 @@ struct Dissemination {
   var isGossipArmed = false
 
   var early = EarlyUpdates()
-  var catchUps: [JoinerCatchUp] = []
+  var catchUps: [CatchUp] = []
+  /// Until this time, broadcast trees ignore zones, because members may differ on the zone of one that has just moved.
+  var ignoresZonesUntil = Instant.zero
 
   var pacing = UpdatePacing()
   var repeatBudget = RetransmitBudget()
@@ -49,6 +51,7 @@ struct Dissemination {
   mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     let index = change.index
     noteForCatchUp(change, in: context)
+    if change.hasChangedZone { noteMove(change, in: &context) }
     measure(change, in: &context)
     if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }
     if change.kind == .left {
@@ -69,7 +72,7 @@ struct Dissemination {
     let isStatusChange = change.kind == .suspected || change.kind == .died || change.kind == .recovered
     let isRareStatusChange = isStatusChange && pacing.noteStatusChange(at: context.now)
     switch change.origin.source {
-    case .here where isVerdictOfOthers(index, in: context), .piggyback, .repair:
+    case .here where !isRareStatusChange && isVerdictOfOthers(index, in: context), .piggyback, .repair:
       context.queueUpdate(index, sends: DisseminationQueue.followUpSends)
     case .here:
       originate(change, isUrgent: isRareStatusChange, in: &context)
@@ -80,15 +83,27 @@ struct Dissemination {
     }
   }
 
-  /// Reports how long an update has taken to reach this member, or that it has needed anti-entropy.
+  /// Makes sure that a member which moves to another zone misses no update. Trees that are on their way may look for it
+  /// in either zone, so the members that it has told itself bring it up to date.
+  private mutating func noteMove(_ change: MemberChange, in context: inout EngineContext) {
+    ignoresZonesUntil = context.now + CatchUp.window(in: context)
+    let id = context.members.id(change.index)
+    if change.origin.teller == id, !change.origin.source.bringsOldUpdates { beginCatchUp(of: id, in: &context) }
+  }
+
+  /// Reports how long an update has taken to reach this member, or that anti-entropy has brought it.
   private func measure(_ change: MemberChange, in context: inout EngineContext) {
     if let bornAt = change.origin.bornAt { context.outbox.updateDelays.append(context.now.since(bornAt)) }
     if change.origin.source == .repair { context.counters.updatesRepaired += 1 }
   }
 
-  /// Whether this member has declared a death because of another member's accusation. That accuser declares it too, and
-  /// tells all members.
+  /// Whether this member has declared a death because of the accusation of another member that has not left. That
+  /// accuser tells all members, so a burst of deaths is not broadcast by everybody.
   private func isVerdictOfOthers(_ index: SlotIndex, in context: borrowing EngineContext) -> Bool {
-    context.members.status(index) == .dead && context.members.evidence(index)?.accuser != context.members.me.id
+    guard context.members.status(index) == .dead, let accuser = context.members.evidence(index)?.accuser else {
+      return false
+    }
+    if let index = context.members.find(accuser), context.members.status(index) == .left { return false }
+    return accuser != context.members.me.id
   }
 }

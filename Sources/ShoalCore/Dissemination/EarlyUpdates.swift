@@ -28,14 +28,18 @@ struct EarlyUpdates {
     entries.append(Entry(subject: subject, base: base, bytes: bytes, origin: origin, arrivedAt: context.now))
   }
 
-  /// Removes and returns the oldest update that need not wait any longer. Drops expired ones.
+  /// Removes and returns the oldest update that need not wait any longer. Drops expired and outdated ones.
   mutating func takeReady(in context: inout EngineContext) -> Entry? {
     guard !entries.isEmpty else { return nil }
     while let first = entries.first, context.now.since(first.arrivedAt) >= Self.lifetime { drop(at: 0, in: &context) }
-    let ready = entries.firstIndex { !Self.isEarly($0.subject, base: $0.base, in: context) }
-    let entry = ready.map { entries.remove(at: $0) }
-    if entries.isEmpty { entries = [] }
-    return entry
+    defer { if entries.isEmpty { entries = [] } }
+    while let place = entries.firstIndex(where: { !Self.isEarly($0.subject, base: $0.base, in: context) }) {
+      let entry = entries[place]
+      let known = context.members.find(entry.subject).map { context.members.record($0).incarnation }
+      if entry.base == nil || entry.base == known { return entries.remove(at: place) }
+      drop(at: place, in: &context)
+    }
+    return nil
   }
 
   static func isEarly(_ subject: NodeID, base: UInt64?, in context: borrowing EngineContext) -> Bool {

@@ -12,8 +12,8 @@ package struct UpdatePacing {
   package static let treeBurst: UInt64 = 8
   /// The time between two batches while the budget has no room. Batches alone stay a little below the budget.
   package static let batchInterval = Nanoseconds.seconds(1) / 16
-  /// A batch of several datagrams postpones the next one by as many intervals, up to this number.
-  package static let intervalLimit = 4
+  /// The longest time between two batches. In a flood of updates, batches grow instead.
+  package static let longestPause = 5 * batchInterval
   /// Updates that arise within this time share one tree, even while the budget has room.
   package static let gatherTime = Nanoseconds.milliseconds(1) / 2
 
@@ -32,8 +32,13 @@ package struct UpdatePacing {
   /// Counts a suspicion, a death or a recovery. Returns whether these are rare enough for each to be sent at once.
   package mutating func noteStatusChange(at now: Instant) -> Bool { statusChanges.take(at: now) }
 
-  package mutating func noteBatch(datagrams: Int, at now: Instant) {
-    nextBatchAt = now + Self.batchInterval * UInt64(min(datagrams, Self.intervalLimit))
+  package mutating func noteBatch(datagrams: Int, gatherers: Int, at now: Instant) {
+    nextBatchAt = now + Self.pause(datagrams: datagrams, gatherers: gatherers)
+  }
+
+  /// The time from one batch to the next. Each datagram of a batch is a tree, and all gathering members share the budget.
+  static func pause(datagrams: Int, gatherers: Int) -> Nanoseconds {
+    min(longestPause, batchInterval * UInt64(datagrams * gatherers))
   }
 
   /// When to send an update that arises now.

@@ -40,10 +40,12 @@ extension Engine {
       \.id)
   }
 
-  /// The members that have lately answered this one only through helpers. A few such answers may come from packet loss,
+  /// The members that have answered this one only through helpers in the last two minutes. A few such answers may come from packet loss,
   /// so a member counts from its second in a row, or when there are several such members.
   package var reachedOnlyThroughOthers: [NodeID] {
-    let entries = detector.indirectRoutes.entries.filter { $0.helper != nil && $0.count > 0 }
+    let entries = detector.indirectRoutes.entries.filter {
+      $0.helper != nil && $0.count > 0 && $0.latest &+ 120_000 > context.time.wallMilliseconds && isLivingPeer($0.id)
+    }
     return entries.filter { $0.count >= 2 || entries.count >= 4 }.map(\.id)
   }
 

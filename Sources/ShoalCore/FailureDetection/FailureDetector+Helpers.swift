@@ -13,7 +13,7 @@ extension FailureDetector {
       recruit(helper, for: position, target, in: &context)
     }
     guard wanted > 0 else { return }
-    if probes[position].helpers.count < wanted { recruitLikelyHelper(for: position, target, in: &context) }
+    if probes[position].helpers.isEmpty { recruitLikelyHelper(for: position, target, in: &context) }
     // After a mass failure, most random helpers would be dead.
     if probes[position].region == nil || sweep?.isRefusal == true, let survivors = sweep?.survivors.latest,
       !survivors.isEmpty
@@ -60,14 +60,15 @@ extension FailureDetector {
     recruit(Self.helpersNearTarget, in: region, for: position, target, in: &context)
   }
 
-  /// Asks one more helper that is likely to reach a target of this region: a server if this member is a worker, or else
+  /// Asks one more helper that is likely to reach the target: a server if this member is a worker, or else
   /// one that has helped lately.
   private mutating func recruitLikelyHelper(for position: Int, _ target: SlotIndex, in context: inout EngineContext) {
     let probe = probes[position]
-    guard context.uses(.adaptiveTimeout), probe.region == nil,
+    guard context.uses(.adaptiveTimeout),
       let helper = likelyHelpers.drawServer(for: probe, in: &context)
         ?? likelyHelpers.drawProven(for: probe, in: &context)
     else { return }
+    guard !unreachableRegions.isUnreachable(context.farRegion(of: helper)) else { return }
     recruit(helper, for: position, target, in: &context)
   }
 
@@ -75,15 +76,25 @@ extension FailureDetector {
   /// suspicion, so that a member that other regions reach is not declared dead.
   mutating func askFarHelper(about suspect: SlotIndex, in context: inout EngineContext) {
     guard context.hasRegions, context.settings.indirectProbeCount > 0, context.farRegion(of: suspect) == nil,
-      let region = drawReachableRegion(besides: context.myRegion, in: &context),
-      let helper = context.members.randomLiving(inRegion: region, &context.random)
+      let helper = drawFarHelper(in: &context)
     else { return }
+    let region = context.members.region(helper)
     let id = context.members.id(suspect)
     let timeout = 5 * context.roundTripTimeout(to: region)
     guard let sequence = context.expectAck(context.members.id(helper), for: .vouch(suspect: id), timeout: timeout)
     else { return }
     context.counters.indirectProbesRequested += 1
     context.send(.pingRequest, sequence: sequence, to: helper, target: id)
+  }
+
+  private mutating func drawFarHelper(in context: inout EngineContext) -> SlotIndex? {
+    if let server = likelyHelpers.drawFarServer(in: &context),
+      !unreachableRegions.isUnreachable(context.farRegion(of: server))
+    {
+      return server
+    }
+    guard let region = drawReachableRegion(besides: context.myRegion, in: &context) else { return nil }
+    return context.members.randomLiving(inRegion: region, &context.random)
   }
 
   /// Whether this member's region may have no helper that answers, so that members of other regions are asked too.
@@ -121,9 +132,7 @@ extension FailureDetector {
     _ helper: SlotIndex, for position: Int, _ target: SlotIndex, in context: inout EngineContext
   ) {
     let id = context.members.id(helper)
-    guard helper != target, !probes[position].helpers.contains(id), !probes[position].excluded.contains(id) else {
-      return
-    }
+    guard helper != target, probes[position].mayAsk(id) else { return }
     probes[position].addHelper(id)
     if let region = context.farRegion(of: helper), region != probes[position].region {
       // The request travels to the helper and back, and the helper sends three pings over a long way.

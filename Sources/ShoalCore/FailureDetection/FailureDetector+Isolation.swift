@@ -115,9 +115,7 @@ extension FailureDetector {
     } else {
       context.counters.detoursTaken += 1
       indirectRoutes.note(id, via: helper == id ? nil : helper, wallMilliseconds: context.time.wallMilliseconds)
-      if let helper, helper != id, context.farRegion(of: helper) == nil, context.farRegion(of: id) == nil {
-        likelyHelpers.noteHelp(by: helper, at: context.now)
-      }
+      if let helper, helper != id { likelyHelpers.noteHelp(by: helper, at: context.now) }
       guard let helper, let target = context.members.find(id), let via = context.members.find(helper),
         context.mayRelay(to: target, via: via)
       else { return }

@@ -23,7 +23,26 @@ extension FailureDetector {
     else {
       return
     }
+    if !context.members.status(index).isLiving { repeatLastProbe(of: index, in: &context) }
     planStandIn(for: index, in: &context)
+  }
+
+  /// Repeats the probe that a member had to make in the interval before its departure became known, if this member stands
+  /// in for it. The departed member may have left that probe out, or have taken its result along.
+  private mutating func repeatLastProbe(of index: SlotIndex, in context: inout EngineContext) {
+    let (period, elapsed) = (period(in: context), periodElapsed(in: context))
+    for past in [period &- 1, period] {
+      guard let target = standInTarget(for: index, period: past, in: context) else { continue }
+      let hasPassedInThisPeriod = moment(of: target, in: context) <= elapsed
+      if hasPassedInThisPeriod == (past == period) { probePeriodically(target, in: &context) }
+    }
+  }
+
+  /// When a member is probed, counted from the start of a period.
+  private func moment(of target: SlotIndex, in context: borrowing EngineContext) -> Nanoseconds {
+    let milliseconds = max(1, context.settings.probeInterval / .milliseconds(1))
+    return .milliseconds(
+      AlignedProbing.phase(of: context.members.id(target), count: ring.count, interval: milliseconds))
   }
 
   /// Makes a probe that the outdated probe order leaves out, if this member is responsible for it. Then plans the next
@@ -43,10 +62,7 @@ extension FailureDetector {
     // next one.
     for next in period...period &+ 1 {
       guard let target = standInTarget(for: index, period: next, in: context) else { continue }
-      let milliseconds = context.settings.probeInterval / .milliseconds(1)
-      let moment = Nanoseconds.milliseconds(
-        AlignedProbing.phase(of: context.members.id(target), count: ring.count, interval: max(1, milliseconds)))
-      let wait = (next == period ? 0 : context.settings.probeInterval) + moment
+      let wait = (next == period ? 0 : context.settings.probeInterval) + moment(of: target, in: context)
       guard wait > elapsed else { continue }
       context.timers.set(.standIn, key: UInt64(index.position), at: context.now + (wait - elapsed))
       return

@@ -7,6 +7,8 @@ struct IndirectRoutes {
     var helper: NodeID?
     /// When the member was first reached only in this indirect way, in wall clock milliseconds.
     let since: UInt64
+    /// When it last answered in this way, in wall clock milliseconds.
+    var latest: UInt64
     /// The number of answers in a row that came indirectly.
     var count = 1
   }
@@ -24,10 +26,11 @@ struct IndirectRoutes {
     if let position = entries.firstIndex(where: { $0.id == id }) {
       entries[position].helper = helper
       entries[position].count += 1
+      entries[position].latest = wallMilliseconds
       return
     }
     if entries.count >= Self.limit { entries.removeFirst() }
-    entries.append(Entry(id: id, helper: helper, since: wallMilliseconds))
+    entries.append(Entry(id: id, helper: helper, since: wallMilliseconds, latest: wallMilliseconds))
   }
 
   /// Notes that a member has answered directly.

@@ -1,7 +1,7 @@
 /// Members that are more likely than others to reach a silent target. Where firewalls part tiers of workers, only the
 /// servers reach all members, and random helpers would report healthy members as silent.
 struct LikelyHelpers {
-  /// The most members of each kind that are remembered.
+  /// The most proven helpers that are remembered, and the most servers of each region.
   private static let limit = 8
   /// How long a helper counts as proven after it has helped.
   private static let proofTime = Nanoseconds.seconds(60)
@@ -10,7 +10,7 @@ struct LikelyHelpers {
 
   /// The helpers that have lately reached a member that this one could not, the latest last.
   private var proven: [(id: NodeID, until: Instant)] = []
-  private var servers: [NodeID] = []
+  private var servers: [(id: NodeID, region: UInt32)] = []
   private var serversUntil = Instant.zero
   /// Limits the requests to servers that have not helped yet, so that a mass failure does not flood them.
   private var serverRequests = TokenBucket(perSecond: 2, burst: 8)
@@ -28,20 +28,36 @@ struct LikelyHelpers {
     }
   }
 
-  /// Draws a helper that has helped lately, and that a probe has not asked yet.
+  /// Draws a helper of the target's region that has helped lately, and that a probe has not asked yet.
   mutating func drawProven(for probe: Probe, in context: inout EngineContext) -> SlotIndex? {
     let now = context.now
     proven.removeAll { $0.until <= now }
-    return Self.draw(among: proven.map(\.id), for: probe, in: &context)
+    let near = proven.map(\.id).filter { context.farRegion(of: $0) == probe.region }
+    return Self.draw(among: near, in: &context, probe.mayAsk)
   }
 
-  /// Draws a server of this region that a probe has not asked yet. Nil at a server, which expects to reach all members.
+  /// Draws a server that a probe has not asked yet, near its target if there is one. For a target of this member's region,
+  /// it draws no far server, which would slow down each probe.
   mutating func drawServer(for probe: Probe, in context: inout EngineContext) -> SlotIndex? {
-    guard !Self.isServer(context.members.me) else { return nil }
-    if context.now >= serversUntil { listServers(in: &context) }
-    guard let server = Self.draw(among: servers, for: probe, in: &context) else { return nil }
+    let all = listServers(in: &context)
+    let region = probe.region ?? context.myRegion
+    let near = all.filter { !context.hasRegions || $0.region == region }
+    let server = Self.draw(
+      among: (near.isEmpty && probe.region != nil ? all : near).map(\.id), in: &context, probe.mayAsk)
+    return server.flatMap { mayAsk($0, in: context) ? $0 : nil }
+  }
+
+  /// Draws a server of another region, if this member's region has none.
+  mutating func drawFarServer(in context: inout EngineContext) -> SlotIndex? {
+    let all = listServers(in: &context)
+    guard !all.contains(where: { $0.region == context.myRegion }) else { return nil }
+    let server = Self.draw(among: all.map(\.id), in: &context) { _ in true }
+    return server.flatMap { mayAsk($0, in: context) ? $0 : nil }
+  }
+
+  private mutating func mayAsk(_ server: SlotIndex, in context: borrowing EngineContext) -> Bool {
     let id = context.members.id(server)
-    return proven.contains { $0.id == id } || serverRequests.take(at: context.now) ? server : nil
+    return proven.contains { $0.id == id } || serverRequests.take(at: context.now)
   }
 
   /// Whether a member may coordinate by its configuration, drained or not.
@@ -49,27 +65,33 @@ struct LikelyHelpers {
     record.role == .member && !record.flags.contains(.notEligible)
   }
 
-  /// Takes the first servers from a random place in the member list on. O(members).
-  private mutating func listServers(in context: inout EngineContext) {
+  /// The first servers of each region, from a random place in the member list on. Empty at a server, which expects to
+  /// reach all members. O(members) when the list is made anew.
+  private mutating func listServers(in context: inout EngineContext) -> [(id: NodeID, region: UInt32)] {
+    guard !Self.isServer(context.members.me) else { return [] }
+    guard context.now >= serversUntil else { return servers }
     let living = context.members.living
     let start = context.random.below(living.count)
     servers.removeAll(keepingCapacity: true)
-    for step in living.indices where servers.count < Self.limit {
-      let index = living[(start + step) % living.count]
-      if Self.isServer(context.members.record(index)), context.farRegion(of: index) == nil {
-        servers.append(context.members.id(index))
+    for step in living.indices where servers.count < Self.limit * Self.limit {
+      let record = context.members.record(living[(start + step) % living.count])
+      let region = record.location.region
+      if Self.isServer(record), servers.count(where: { $0.region == region }) < Self.limit {
+        servers.append((record.id, region))
       }
     }
     serversUntil = context.now + Self.serverListTime
+    return servers
   }
 
-  private static func draw(among ids: [NodeID], for probe: Probe, in context: inout EngineContext) -> SlotIndex? {
+  private static func draw(among ids: [NodeID], in context: inout EngineContext, _ isWanted: (NodeID) -> Bool)
+    -> SlotIndex?
+  {
     guard !ids.isEmpty else { return nil }
     let start = context.random.below(ids.count)
     for step in ids.indices {
       let id = ids[(start + step) % ids.count]
-      guard id != probe.target, !probe.helpers.contains(id), !probe.excluded.contains(id) else { continue }
-      if let index = context.members.find(id), context.members.status(index) == .alive { return index }
+      if isWanted(id), let index = context.members.find(id), context.members.status(index) == .alive { return index }
     }
     return nil
   }

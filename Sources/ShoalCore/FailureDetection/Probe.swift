@@ -75,6 +75,9 @@ struct Probe {
 
   func answers(_ sequence: UInt32) -> Bool { DatagramAttemptNumbering.number(of: sequence) == self.sequence }
 
+  /// Whether a member can become a helper: it is not the target, and was not asked by this probe or the previous one.
+  func mayAsk(_ id: NodeID) -> Bool { id != target && !helpers.contains(id) && !excluded.contains(id) }
+
   mutating func addHelper(_ id: NodeID) { helpers.append(id) }
 
   func hasNacked(_ helper: Int) -> Bool { nacks & 1 << UInt16(helper) != 0 }

@@ -30,6 +30,8 @@ struct MemberChange {
   var older: MemberRecord?
   /// Whether the member's new record names another region than the previous one.
   var hasMoved = false
+  /// Whether it names another zone or region.
+  var hasChangedZone = false
 
   var wasLiving: Bool { before?.isLiving ?? false }
 }

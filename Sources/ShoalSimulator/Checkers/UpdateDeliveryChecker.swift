@@ -8,6 +8,8 @@ struct UpdateDeliveryChecker {
     let subject: Int32
     let status: MemberStatus
     let incarnation: UInt64
+    /// Whether a successor has taken the member's name. Members that hold it dead need not learn that.
+    let isSuperseded: Bool
     let bornAt: Instant
 
     var precedence: UpdatePrecedence { UpdatePrecedence(status: status, incarnation: incarnation) }
@@ -61,7 +63,9 @@ extension World {
       if founded { deliveries.disarm() }
     case .joined, .updated, .recovered, .suspected, .died, .left:
       deliveries.note(
-        .init(subject: subject.index, status: member.status, incarnation: member.incarnation, bornAt: clock))
+        .init(
+          subject: subject.index, status: member.status, incarnation: member.incarnation,
+          isSuperseded: member.leaveReason == .superseded, bornAt: clock))
     default: break
     }
   }
@@ -101,6 +105,7 @@ extension World {
     guard let known = node.engine.member(subject.id) else {
       return subject.isAdmitted && departureOf[subject.index] == nil
     }
+    guard !update.isSuperseded else { return known.status.isLiving }
     return UpdatePrecedence(status: known.status, incarnation: known.incarnation) < update.precedence
   }
 }

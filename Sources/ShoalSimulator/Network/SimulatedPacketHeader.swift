@@ -13,6 +13,8 @@ struct SimulatedPacketHeader: BitwiseCopyable {
   var salt: UInt64 = 0
   /// What has been done to the packet on its way.
   var tampering = Tampering.none
+  /// Whether the packet carries updates down a broadcast tree.
+  var isOfTree = false
   /// What a recording needs to know when the packet arrives.
   var label = SimulationRecording.Label()
 }

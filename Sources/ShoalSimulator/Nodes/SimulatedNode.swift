@@ -80,9 +80,9 @@ package final class SimulatedNode {
   var standing = ConvergenceCheckRole.absent
   /// When `standing` last changed. For a running member, this is the last change of its view.
   var standingSince = Instant.zero
-  /// How many events the node has published.
   /// When the process had the whole member list; nil until then, and in a world without checks.
   var listedAt: Instant?
+  /// How many events the node has published.
   var eventsPublished: UInt64 = 0
   var packetsReceived: UInt64 = 0
   /// When the node was first seen to coordinate without a majority of the voters within reach; nil when it does not.

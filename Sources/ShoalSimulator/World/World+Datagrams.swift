@@ -26,6 +26,7 @@ extension World {
     }
     header.receiver = transmit.receiver
     header.salt = node.salt
+    header.isOfTree = plaintext.first == DatagramType.tree.rawValue
     if let label = recording?.sent(
       datagram: plaintext.rawSpan, by: node, to: nodeByID[transmit.receiver] ?? -1, at: clock)
     {
@@ -149,6 +150,8 @@ extension World {
     let header = pool.header(id)
     guard let node = process(on: header.machine), !node.isFrozen else {
       faults.packetsToNobody += 1
+      // A broadcast tree that leads through a crashed member loses a packet there.
+      if header.isOfTree { deliveries.disarm() }
       pool.discard(id)
       return
     }

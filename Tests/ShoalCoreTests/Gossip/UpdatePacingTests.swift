@@ -11,7 +11,7 @@ struct UpdatePacingTests {
       let due = pacing.due(at: start)
       #expect(due == start + UpdatePacing.gatherTime)
       pacing.noteTree(at: start)
-      pacing.noteBatch(datagrams: 1, at: start)
+      pacing.noteBatch(datagrams: 1, gatherers: 1, at: start)
     }
     let due = pacing.due(at: start)
     #expect(due == start + UpdatePacing.batchInterval)
@@ -21,9 +21,9 @@ struct UpdatePacingTests {
   func recovery() {
     var pacing = UpdatePacing()
     for _ in 0..<10_000 { pacing.noteTree(at: start) }
-    pacing.noteBatch(datagrams: 100, at: start)
+    pacing.noteBatch(datagrams: 100, gatherers: 1, at: start)
     let (due, hasRoom) = (pacing.due(at: start), pacing.hasRoom(at: start + .milliseconds(500)))
-    #expect(due == start + .milliseconds(250))
+    #expect(due == start + UpdatePacing.longestPause)
     #expect(hasRoom)
   }
 }

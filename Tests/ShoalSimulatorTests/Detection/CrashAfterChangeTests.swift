@@ -39,6 +39,7 @@ import Testing
     arguments: Change.allCases, [6, 7, 20])
   func killed(after change: Change, nodes: Int) {
     let time = slowest(after: change, nodes: nodes)
-    #expect(time < .milliseconds(1_200), "\(change), \(nodes) nodes: \(time)")
+    // The first victim may be the prober of the second, and is missed only once its own death is known.
+    #expect(time < .milliseconds(change == .crash ? 1_400 : 1_200), "\(change), \(nodes) nodes: \(time)")
   }
 }

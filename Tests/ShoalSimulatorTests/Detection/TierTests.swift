@@ -7,8 +7,10 @@ import Testing
 @Suite(.enabled(if: isOptimised)) struct TierTests {
   private static let count = 63
 
-  private static func walled(seed: UInt64) -> World {
-    let world = World(seed: seed, checks: .off)
+  private static func walled(seed: UInt64, regions: Int = 1) -> World {
+    var network = NetworkConditions.lan
+    if regions > 1 { network.topology = Topology(regions: regions, latency: .milliseconds(20)) }
+    let world = World(seed: seed, network: network, checks: .off)
     let tiers = (0..<3).map { stride(from: 3 + $0, to: count, by: 3).map { "node-\($0)" } }
     world.notEligible = Set(tiers.joined())
     world.start(count, seeds: 3)
@@ -18,9 +20,9 @@ import Testing
     return world
   }
 
-  @Test("no worker is declared dead, and a real crash is found", arguments: 1...3)
-  func noFalseDeath(seed: UInt64) {
-    let world = Self.walled(seed: seed)
+  @Test("no worker is declared dead, and a real crash is found", arguments: 1...2, [1, 2, 4])
+  func noFalseDeath(seed: UInt64, regions: Int) {
+    let world = Self.walled(seed: seed, regions: regions)
     world.run(for: .seconds(120))
     #expect(world.faults.deaths == 0)
     world.crash("node-30", .power)

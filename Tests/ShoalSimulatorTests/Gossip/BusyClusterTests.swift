@@ -71,11 +71,14 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test("a gathering member that crashes takes no update along", arguments: 1...3)
-  func gathererCrashes(seed: UInt64) throws {
+  @Test("a gathering member that crashes takes no update along", arguments: 1...3, [1, 200])
+  func gathererCrashes(seed: UInt64, valueBytes: Int) throws {
     let world = Self.formed(30, seed: seed)
-    // The gathering member changes every ten seconds of the wall clock.
-    world.publishUpdates(perSecond: 100, until: world.now + .seconds(2))
+    // With long values, a batch fills several datagrams, and updates wait longer than their senders expect.
+    for number in 0..<400 {
+      let value = "\(number)" + String(repeating: "x", count: valueBytes)
+      world.after(.milliseconds(5 * number)) { $0.setTags(["load": value], of: "node-\(number % 30)") }
+    }
     world.run(for: .seconds(1))
     let before = world.nodes.map { $0.engine.counters.treesStarted }
     world.run(for: .seconds(1))
@@ -86,8 +89,9 @@ import Testing
       world.setTags(["last": "word"], of: name)
       world.run(for: .milliseconds(2))
     }
+    world.run(for: .milliseconds(valueBytes / 2))
     world.crash(gatherer, .power)
-    world.run(for: .milliseconds(250))
+    world.run(for: .milliseconds(450))
     for name in world.admitted {
       #expect(world.members(at: name).count { $0.tags["last"] == "word" } == authors.count, "\(name)")
     }
@@ -103,6 +107,20 @@ import Testing
     world.crash("node-9")
     world.run(
       until: { world in world.admitted.contains { world.status(of: "node-9", at: $0) == .dead } }, limit: .seconds(5))
+    #expect(world.run(until: { $0.everyone(holds: "node-9", as: .dead) }, limit: .milliseconds(10)) != nil)
+  }
+
+  @Test("a death is broadcast although its accuser has left", arguments: 1...3)
+  func accuserLeaves(seed: UInt64) throws {
+    let world = Self.formed(40, seed: seed)
+    var accuser: String?
+    world.onEvent = { _, node, event in if case .suspected = event, accuser == nil { accuser = node } }
+    world.crash("node-9", .power)
+    world.run(until: { _ in accuser != nil }, limit: .seconds(5))
+    world.run(for: .milliseconds(10))
+    world.leave(try #require(accuser))
+    world.run(
+      until: { world in world.admitted.contains { world.status(of: "node-9", at: $0) == .dead } }, limit: .seconds(10))
     #expect(world.run(until: { $0.everyone(holds: "node-9", as: .dead) }, limit: .milliseconds(10)) != nil)
   }
 
