@@ -28,6 +28,7 @@ struct SafetyChecks {
     var skipped = 0
     var sent: UInt64 = 0
     var received: UInt64 = 0
+    var handled: UInt64 = 0
     var members = 0
   }
 
@@ -113,8 +114,12 @@ struct SafetyChecks {
     let place = Int(node.index)
     // Count members that the node has declared dead since the last check, too: it has sent packets about them.
     let members = node.engine.livingCount
+    // Datagrams that come through a TCP tunnel are answered too, and only the engine counts them.
+    let handled = node.engine.counters.datagramsReceived
+    let received = max(node.packetsReceived - compared[place].received, handled - compared[place].handled)
+    compared[place].handled = handled
     let finding = ResourceBoundsCheck.check(
-      sent: node.traffic.packets - compared[place].sent, received: node.packetsReceived - compared[place].received,
+      sent: node.traffic.packets - compared[place].sent, received: received,
       members: max(members, compared[place].members), seconds: interval / .seconds(1), probeInterval: probeInterval)
     compared[place].sent = node.traffic.packets
     compared[place].received = node.packetsReceived
