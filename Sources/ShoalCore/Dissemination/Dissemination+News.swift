@@ -118,13 +118,17 @@ extension Dissemination {
     handovers.removeAll(keepingCapacity: true)
   }
 
-  /// Moves the gathered records of living members to a feed if they are many, as when a network partition heals.
+  /// Moves the gathered records of living members to a feed if the latest batches have many, as when a network partition
+  /// heals.
   private mutating func feedGatheredRecords(in context: inout EngineContext) {
-    guard isWorthFeed(news.bytes.count, in: context) else { return }
     var rest = news
     let records = rest.removeRecords(in: context.members.table)
-    let bytes = news.bytes.count - rest.bytes.count
-    guard isWorthFeed(bytes, in: context), opensFeed(forBytes: bytes, in: &context) else { return }
+    if context.now >= gatheredRecords.until {
+      gatheredRecords = (0, context.now + UpdatePacing.longestPause + UpdatePacing.batchInterval)
+    }
+    gatheredRecords.bytes += news.bytes.count - rest.bytes.count
+    let bytes = gatheredRecords.bytes
+    guard !records.isEmpty, isWorthFeed(bytes, in: context), opensFeed(forBytes: bytes, in: &context) else { return }
     news = rest
     for index in records { feed.append(index, at: context.now) }
   }

@@ -19,6 +19,8 @@ struct Dissemination {
   /// The datagrams by which they have done so. They are acknowledged once the updates are
   /// on their way, so that the senders repeat them if this member crashes.
   var handovers: [(sender: NodeID, sequence: UInt32)] = []
+  /// The bytes of whole records in the latest gathered batches, and until when further batches are added.
+  var gatheredRecords = (bytes: 0, until: Instant.zero)
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = UpdateBatch()
   var feed = MemberRecordFeedTree()

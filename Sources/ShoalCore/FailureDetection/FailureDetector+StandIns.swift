@@ -48,21 +48,20 @@ extension FailureDetector {
   /// Makes a probe that the outdated probe order leaves out, if this member is responsible for it. Then plans the next
   /// one.
   mutating func standIn(for index: SlotIndex, in context: inout EngineContext) {
-    guard context.phase == .admitted, context.members.isOccupied(index),
-      let target = standInTarget(for: index, period: period(in: context), in: context)
-    else { return }
-    probePeriodically(target, in: &context)
+    guard context.phase == .admitted, context.members.isOccupied(index) else { return }
+    if let target = standInTarget(for: index, period: period(in: context), in: context) {
+      probePeriodically(target, in: &context)
+    }
     planStandIn(for: index, in: &context)
   }
 
   private mutating func planStandIn(for index: SlotIndex, in context: inout EngineContext) {
     let period = period(in: context)
     let elapsed = periodElapsed(in: context)
-    // Make the missing probe in this period if the moment for probing the target is still ahead, and otherwise in the
-    // next one.
-    for next in period...period &+ 1 {
-      guard let target = standInTarget(for: index, period: next, in: context) else { continue }
-      let wait = (next == period ? 0 : context.settings.probeInterval) + moment(of: target, in: context)
+    // The ring is out of date for this period and up to three more, and another member may stand in for each of them.
+    for ahead in UInt64(0)...3 {
+      guard let target = standInTarget(for: index, period: period &+ ahead, in: context) else { continue }
+      let wait = ahead * context.settings.probeInterval + moment(of: target, in: context)
       guard wait > elapsed else { continue }
       context.timers.set(.standIn, key: UInt64(index.position), at: context.now + (wait - elapsed))
       return

@@ -48,10 +48,11 @@ import Testing
     world.run(for: .seconds(20))
     let before = (0..<3).map { world.traffic(of: "node-\($0)").packets }
     world.run(for: .seconds(60))
-    // Two thirds of 60 workers ask in a second, and each request costs a ping and an ack.
+    // Two thirds of 60 workers ask in a second, and each request costs a ping and an ack: 27 packets at each server.
+    // Its own probes and the requests to random helpers come on top.
     for server in 0..<3 {
       let perSecond = (world.traffic(of: "node-\(server)").packets - before[server]) / 60
-      #expect((20...36).contains(perSecond))
+      #expect((27...45).contains(perSecond))
     }
   }
 }

@@ -91,7 +91,8 @@ import Testing
     }
     world.run(for: .milliseconds(valueBytes / 2))
     world.crash(gatherer, .power)
-    world.run(for: .milliseconds(450))
+    // The wait for the author's batch, two sends to the gathering member, and a tree that passes it by.
+    world.run(for: .milliseconds(500))
     for name in world.admitted {
       #expect(world.members(at: name).count { $0.tags["last"] == "word" } == authors.count, "\(name)")
     }
@@ -121,7 +122,8 @@ import Testing
     world.leave(try #require(accuser))
     world.run(
       until: { world in world.admitted.contains { world.status(of: "node-9", at: $0) == .dead } }, limit: .seconds(10))
-    #expect(world.run(until: { $0.everyone(holds: "node-9", as: .dead) }, limit: .milliseconds(10)) != nil)
+    // Members ping the accused first, since its accuser is not alive.
+    #expect(world.run(until: { $0.everyone(holds: "node-9", as: .dead) }, limit: .milliseconds(150)) != nil)
   }
 
   @Test("a coordinator's successor does not wait for the end of a deploy", arguments: [(1, 450), (5, 1_250)])

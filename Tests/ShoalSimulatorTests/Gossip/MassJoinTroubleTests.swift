@@ -146,12 +146,12 @@ import Testing
   @Test("after a network partition, the records of the other side come by a feed", .enabled(if: isOptimised))
   func healing() throws {
     let world = World(seed: 1, checks: .off)
-    world.startFormed(600)
-    world.split((0..<300).map { "node-\($0)" })
+    world.startFormed(800)
+    world.split((0..<400).map { "node-\($0)" })
     world.run(for: .seconds(60))
-    try #require(world.members(at: "node-0").count == 300)
+    try #require(world.members(at: "node-0").count == 400)
     world.heal()
-    #expect(try fedMembers(untilOneViewOf: 600, in: world, limit: .seconds(15)) > 300)
+    #expect(try fedMembers(untilOneViewOf: 800, in: world, limit: .seconds(15)) > 400)
   }
 
   @Test("a whole cluster that restarts from its state files forms by a feed", .enabled(if: isOptimised))
