@@ -21,6 +21,7 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
     var bounds = Self.nanoseconds([0.25, 1, 2.5, 5, 10, 25, 50, 100, 250, 1_000, 2_500, 5_000, 15_000])
 
     fileprivate static let longBounds = nanoseconds([1, 10, 100, 1_000, 5_000, 15_000, 60_000, 300_000, 3_600_000])
+    fileprivate static let updateBounds = nanoseconds([1, 5, 10, 25, 50, 100, 250, 1_000, 5_000])
 
     private static func nanoseconds(_ milliseconds: [Double]) -> [Nanoseconds] {
       milliseconds.map { Nanoseconds($0 * 1e6) }
@@ -91,7 +92,7 @@ package enum MeteredCall: Int, Sendable, CaseIterable {
         histogram: (
           "update_delay_seconds",
           "Time that membership updates took from their origin to this member, summed up along their way."
-        ))
+        ), bounds: Family.updateBounds)
     }
   }
 }

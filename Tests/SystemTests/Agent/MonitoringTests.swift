@@ -16,14 +16,14 @@ import Testing
     text.split(separator: "\n").filter { !$0.hasPrefix("#") }.map { $0.prefix { $0 != " " } }
   }
 
-  @Test("an agent has the same series, fewer than 225, alone and among others")
+  @Test("an agent has the same series, fewer than 235, alone and among others")
   func series() async throws {
     let alone = try await AgentHarness.run { try await get("/metrics", of: $0).text }
     let among = try await AgentHarness.run(beside: ["b", "c", "d"]) { agent, _ in
       try await get("/metrics", of: agent).text
     }
     #expect(series(alone) == series(among))
-    #expect(Set(series(alone)).count == series(alone).count && (50..<225).contains(series(alone).count))
+    #expect(Set(series(alone)).count == series(alone).count && (50..<235).contains(series(alone).count))
     #expect(among.contains("shoal_members{status=\"alive\"} 4.0\n"))
   }
 
