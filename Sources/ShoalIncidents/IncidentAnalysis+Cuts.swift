@@ -147,9 +147,8 @@ extension IncidentAnalysis {
     // A miss that began in a fault of the other member may last into the cut, but does not tell its beginning.
     let stalls = causes.filter { [.pause, .freeze].contains($0.kind) }
     let opening = chain.first { miss in
-      let wasCutOff = earlier[miss.peer(of: name) ?? name]?.contains {
-        $0.overlaps(miss.start - period...miss.start + period)
-      }
+      // This miss may be the first sign of the other member's cut, so only the end of that cut counts.
+      let wasCutOff = earlier[miss.peer(of: name) ?? name]?.contains { miss.start - period <= $0.upperBound }
       return wasCutOff != true
         && (miss.subject == name
           || !stalls.contains { $0.touches(miss.subject, from: miss.start, to: miss.start + period) })
