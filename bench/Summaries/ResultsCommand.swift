@@ -140,7 +140,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry(Goal.simulatedReport, "Simulated clusters", "goals"),
       SeriesEntry(
         "join-5000", "5,000 simulated members join within ten minutes", "converge --nodes 5000 --over 600 --runs 1"),
-      SeriesEntry("busy", "Busy simulated clusters", "busy --svg bench/results/busy.svg"),
+      SeriesEntry("busy", "Busy simulated clusters", "busy --svg docs/busy.svg"),
       SeriesEntry(
         "tiers", "Firewalled tiers among 1,000 simulated members", "tiers --nodes 1000 --duration 600 --runs 2"),
       SeriesEntry("lifeguard", "False deaths in Lifeguard's experiment", "lifeguard"),
