@@ -37,6 +37,8 @@ enum MetricTitle {
       (.bytesPerNodeSecond, "bytes sent per member"),
       (.crossRegionShare, "share of bytes between regions"),
       (.timeToOneView, "time to converge"),
+      (.meanTraffic, "mean traffic that a member sends"),
+      (.busiestBytes, "bytes sent by the busiest member"),
       (.seedBytes, "bytes sent by the seed node"),
       (.connectionsPerJoiner, "connections per joiner"),
       (.datagramsPerJoiner, "datagrams per joiner"),
