@@ -285,11 +285,15 @@ package struct ClusterHealthInputs: Sendable {
 
   /// Sentences about trouble that the cluster copes with, so that it stays healthy.
   private var warningSigns: String {
-    let loops = crashLoops.prefix(5).map { " \($0.name) has crashed \($0.crashes) times in the last 5 minutes." }
-    let blocked = " Only TCP reaches \(Self.list(links.onlyOverTCP)); check the firewall for UDP."
-    let walled =
-      " \(name) reaches \(Self.list(links.onlyThroughOthers)) only through other members; check the firewalls between them."
-    return loops.joined() + (links.onlyOverTCP.isEmpty ? "" : blocked) + (links.onlyThroughOthers.isEmpty ? "" : walled)
+    var signs = crashLoops.prefix(5).map { " \($0.name) has crashed \($0.crashes) times in the last 5 minutes." }
+    if !links.onlyOverTCP.isEmpty {
+      signs.append(" Only TCP reaches \(Self.list(links.onlyOverTCP)); check the firewall for UDP.")
+    }
+    if !links.onlyThroughOthers.isEmpty {
+      let names = Self.list(links.onlyThroughOthers)
+      signs.append(" \(name) reaches \(names) only through other members; check the firewalls between them.")
+    }
+    return signs.joined()
   }
 
   /// How many members of any kind may fail at once; nil without a quorum and stores. A majority of the voters with

@@ -28,7 +28,7 @@ struct Dissemination {
 
   var early = EarlyUpdates()
   var catchUps: [CatchUp] = []
-  /// Until this time, broadcast trees ignore zones, because members may differ on the zone of one that has just moved.
+  /// Until this time, broadcast trees ignore zones, because members may differ on where a member is after its move.
   var ignoresZonesUntil = Instant.zero
 
   var pacing = UpdatePacing()

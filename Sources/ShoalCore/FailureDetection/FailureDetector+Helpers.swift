@@ -61,7 +61,7 @@ extension FailureDetector {
   }
 
   /// Asks one more helper that is likely to reach the target: a server if this member is a worker, or else
-  /// one that has helped lately.
+  /// a member that has helped lately.
   private mutating func recruitLikelyHelper(for position: Int, _ target: SlotIndex, in context: inout EngineContext) {
     let probe = probes[position]
     guard context.uses(.adaptiveTimeout),
