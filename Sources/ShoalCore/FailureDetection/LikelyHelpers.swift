@@ -14,6 +14,8 @@ struct LikelyHelpers {
   private var serversUntil = Instant.zero
   /// Limits the requests to servers that have not helped yet, so that a mass failure does not flood them.
   private var serverRequests = TokenBucket(perSecond: 2, burst: 8)
+  /// The members of the current draw. The array is reused, so that a draw allocates nothing.
+  private var candidates: [NodeID] = []
 
   mutating func noteHelp(by helper: NodeID, at now: Instant) {
     proven.removeAll { $0.id == helper || $0.until <= now }
@@ -32,27 +34,35 @@ struct LikelyHelpers {
   mutating func drawProven(for probe: Probe, in context: inout EngineContext) -> SlotIndex? {
     let now = context.now
     proven.removeAll { $0.until <= now }
-    let near = proven.map(\.id).filter { context.farRegion(of: $0) == probe.region }
-    return Self.draw(among: near, in: &context, probe.mayAsk)
+    candidates.removeAll(keepingCapacity: true)
+    for helper in proven where context.farRegion(of: helper.id) == probe.region { candidates.append(helper.id) }
+    return draw(in: &context) { probe.mayAsk($0) }
   }
 
   /// Draws a server that a probe has not asked yet, near its target if there is one. For a target of this member's region,
   /// it draws no far server, which would slow down each probe.
   mutating func drawServer(for probe: Probe, in context: inout EngineContext) -> SlotIndex? {
-    let all = listServers(in: &context)
+    listServers(in: &context)
     let region = probe.region ?? context.myRegion
-    let near = all.filter { !context.hasRegions || $0.region == region }
-    let server = Self.draw(
-      among: (near.isEmpty && probe.region != nil ? all : near).map(\.id), in: &context, probe.mayAsk)
-    return server.flatMap { mayAsk($0, in: context) ? $0 : nil }
+    let hasRegions = context.hasRegions
+    chooseServers { !hasRegions || $0 == region }
+    if candidates.isEmpty, probe.region != nil { chooseServers { _ in true } }
+    guard let server = draw(in: &context, where: { probe.mayAsk($0) }) else { return nil }
+    return mayAsk(server, in: context) ? server : nil
   }
 
   /// Draws a server of another region, if this member's region has none.
   mutating func drawFarServer(in context: inout EngineContext) -> SlotIndex? {
-    let all = listServers(in: &context)
-    guard !all.contains(where: { $0.region == context.myRegion }) else { return nil }
-    let server = Self.draw(among: all.map(\.id), in: &context) { _ in true }
-    return server.flatMap { mayAsk($0, in: context) ? $0 : nil }
+    listServers(in: &context)
+    guard !servers.contains(where: { $0.region == context.myRegion }) else { return nil }
+    chooseServers { _ in true }
+    guard let server = draw(in: &context, where: { _ in true }) else { return nil }
+    return mayAsk(server, in: context) ? server : nil
+  }
+
+  private mutating func chooseServers(inRegions isWanted: (UInt32) -> Bool) {
+    candidates.removeAll(keepingCapacity: true)
+    for server in servers where isWanted(server.region) { candidates.append(server.id) }
   }
 
   private mutating func mayAsk(_ server: SlotIndex, in context: borrowing EngineContext) -> Bool {
@@ -65,11 +75,11 @@ struct LikelyHelpers {
     record.role == .member && !record.flags.contains(.notEligible)
   }
 
-  /// The first servers of each region, from a random place in the member list on. Empty at a server, which expects to
-  /// reach all members. O(members) when the list is made anew.
-  private mutating func listServers(in context: inout EngineContext) -> [(id: NodeID, region: UInt32)] {
-    guard !Self.isServer(context.members.me) else { return [] }
-    guard context.now >= serversUntil else { return servers }
+  /// Lists the first servers of each region, from a random place in the member list on. A server lists none, because it
+  /// expects to reach all members. O(members) when the list is made anew.
+  private mutating func listServers(in context: inout EngineContext) {
+    guard !Self.isServer(context.members.me) else { return servers.removeAll() }
+    guard context.now >= serversUntil else { return }
     let living = context.members.living
     let start = context.random.below(living.count)
     servers.removeAll(keepingCapacity: true)
@@ -81,16 +91,13 @@ struct LikelyHelpers {
       }
     }
     serversUntil = context.now + Self.serverListTime
-    return servers
   }
 
-  private static func draw(among ids: [NodeID], in context: inout EngineContext, _ isWanted: (NodeID) -> Bool)
-    -> SlotIndex?
-  {
-    guard !ids.isEmpty else { return nil }
-    let start = context.random.below(ids.count)
-    for step in ids.indices {
-      let id = ids[(start + step) % ids.count]
+  private func draw(in context: inout EngineContext, where isWanted: (NodeID) -> Bool) -> SlotIndex? {
+    guard !candidates.isEmpty else { return nil }
+    let start = context.random.below(candidates.count)
+    for step in candidates.indices {
+      let id = candidates[(start + step) % candidates.count]
       if isWanted(id), let index = context.members.find(id), context.members.status(index) == .alive { return index }
     }
     return nil
