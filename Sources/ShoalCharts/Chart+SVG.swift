@@ -2,8 +2,8 @@
 extension Chart {
   private static let (width, left, right, plotHeight) = (800.0, 64.0, 764.0, 240.0)
   /// Colours that stay apart for colour-blind readers, on light and dark ground (Okabe and Ito, 2008).
-  static let colours = ["#0b84d0", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#8a8a8a"]
-  static let style = """
+  private static let colours = ["#0b84d0", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#8a8a8a"]
+  private static let style = """
     .chart { font: 14px system-ui, sans-serif; --ground: #fff; --ink: #1c2530; --faint: #56626f; --grid: #dde2e8 }
     @media (prefers-color-scheme: dark) { .chart { --ground: #151b23; --ink: #e4e9ef; --faint: #9ba8b5; --grid: #303a46 } }
     .chart .ground { fill: var(--ground) } .chart text { fill: var(--faint) } .chart .grid { stroke: var(--grid) }
@@ -26,10 +26,7 @@ extension Chart {
       corners.append((Self.right, corners[corners.count - 1].1))
       return corners.map { "\(Self.number($0)),\(Self.number($1))" }
     }
-    var parts = [
-      #"<rect class="ground" width="100%" height="100%" rx="8"/>"#, Self.label(title, x: 20, y: 30, #"class="title""#),
-    ]
-    parts += subtitles.enumerated().map { Self.label($1, x: 20, y: 52 + 19 * Double($0)) }
+    var parts = subtitles.enumerated().map { Self.label($1, x: 20, y: 52 + 19 * Double($0)) }
     for percent in stride(from: 0.0, through: 100, by: 25) {
       parts.append(#"<path class="grid" d="M\#(Self.left) \#(y(percent))H\#(Self.right)"/>"#)
       parts.append(Self.label("\(Int(percent)) %", x: Self.left - 8, y: y(percent) + 5, #"text-anchor="end""#))
@@ -41,12 +38,10 @@ extension Chart {
     }
     parts.append(Self.label(caption(for: axis), x: (Self.left + Self.right) / 2, y: bottom + 42, centred))
     for (place, line) in lines.enumerated() {
-      let colour = Self.colours[place % Self.colours.count]
-      let dashes = place < Self.colours.count ? "" : #" stroke-dasharray="\#(12 / (place / Self.colours.count)) 3""#
-      let stroke = #"fill="none" stroke="\#(colour)" stroke-width="2.5" stroke-linejoin="round"\#(dashes)"#
+      let stroke = Self.stroke(ofLine: place)
       if let (fastest, slowest) = line.spread {
         let outline = (corners(fastest) + corners(slowest).reversed()).joined(separator: " ")
-        parts.append(#"<polygon points="\#(outline)" fill="\#(colour)" opacity=".2"/>"#)
+        parts.append(#"<polygon points="\#(outline)" fill="\#(Self.colour(ofLine: place))" opacity=".2"/>"#)
       }
       parts.append(#"<polyline points="\#(corners(line.points).joined(separator: " "))" \#(stroke)/>"#)
       let row = bottom + 70 + 22 * Double(place)
@@ -57,17 +52,32 @@ extension Chart {
       let note = "Lines are medians. Shaded areas reach from the best run to the worst."
       parts.append(Self.label(note, x: Self.left, y: bottom + 70 + 22 * Double(lines.count)))
     }
-    return """
-      <svg xmlns="http://www.w3.org/2000/svg" class="chart" viewBox="0 0 \(Int(Self.width)) \(Int(height))" role="img" \
-      aria-label="\(ChartTextFormatter.markup(title)), over \(ChartTextFormatter.markup(axisTitle))">
-      <style>
-      \(Self.style)
-      </style>
-      \(parts.joined(separator: "\n"))
-      </svg>
-
-      """
+    return Self.image(title, over: axisTitle, width: Self.width, height: height, parts: parts)
   }
+
+  /// Wraps the parts of a chart in an SVG image with a background and a title.
+  static func image(_ title: String, over axisTitle: String, width: Double, height: Double, parts: [String]) -> String {
+    """
+    <svg xmlns="http://www.w3.org/2000/svg" class="chart" viewBox="0 0 \(Int(width)) \(Int(height))" role="img" \
+    aria-label="\(ChartTextFormatter.markup(title)), over \(ChartTextFormatter.markup(axisTitle))">
+    <style>
+    \(style)
+    </style>
+    <rect class="ground" width="100%" height="100%" rx="8"/>
+    \(label(title, x: 20, y: 30, #"class="title""#))
+    \(parts.joined(separator: "\n"))
+    </svg>
+
+    """
+  }
+
+  /// The attributes that draw the line with a given number. When the colours run out, lines are dashed.
+  static func stroke(ofLine number: Int) -> String {
+    let dashes = number < colours.count ? "" : #" stroke-dasharray="\#(12 / (number / colours.count)) 3""#
+    return #"fill="none" stroke="\#(colour(ofLine: number))" stroke-width="2.5" stroke-linejoin="round"\#(dashes)"#
+  }
+
+  private static func colour(ofLine number: Int) -> String { colours[number % colours.count] }
 
   private func legend(of line: ChartLine) -> String {
     guard let slowest = line.spread?.slowest else { return line.name }

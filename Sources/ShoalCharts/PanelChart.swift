@@ -47,26 +47,14 @@ package struct PanelChart: Sendable {
     let columns = Double(rows.map(\.panels.count).max() ?? 1)
     let width = max(640, Self.left + columns * (Self.panelWidth + Self.gap))
     let bottom = Self.top + Double(rows.count) * Self.rowHeight - 16
-    var parts = [
-      #"<rect class="ground" width="100%" height="100%" rx="8"/>"#, Chart.label(title, x: 20, y: 30, #"class="title""#),
-      Chart.label(axisTitle, x: Self.left, y: bottom),
-    ]
+    var parts = [Chart.label(axisTitle, x: Self.left, y: bottom)]
     for (number, row) in rows.enumerated() { parts += draw(row, top: Self.top + Double(number) * Self.rowHeight) }
     for (number, name) in lines.enumerated() {
       let x = width - 150 * Double(lines.count - number)
-      parts.append(#"<path d="M\#(x) \#(bottom - 5)h24" \#(Self.stroke(ofLine: number))/>"#)
+      parts.append(#"<path d="M\#(x) \#(bottom - 5)h24" \#(Chart.stroke(ofLine: number))/>"#)
       parts.append(Chart.label(name, x: x + 32, y: bottom, #"class="name""#))
     }
-    return """
-      <svg xmlns="http://www.w3.org/2000/svg" class="chart" viewBox="0 0 \(Int(width)) \(Int(bottom + 20))" role="img" \
-      aria-label="\(ChartTextFormatter.markup(title)), over \(ChartTextFormatter.markup(axisTitle))">
-      <style>
-      \(Chart.style)
-      </style>
-      \(parts.joined(separator: "\n"))
-      </svg>
-
-      """
+    return Chart.image(title, over: axisTitle, width: width, height: bottom + 20, parts: parts)
   }
 
   private func draw(_ row: Row, top: Double) -> [String] {
@@ -90,7 +78,7 @@ package struct PanelChart: Sendable {
       }
       for (number, values) in panel.values.enumerated() {
         let points = zip(xs, values).map { "\(Chart.number($0)),\(Chart.number(y(log10(max($1, 1e-12)))))" }
-        parts.append(#"<polyline points="\#(points.joined(separator: " "))" \#(Self.stroke(ofLine: number))/>"#)
+        parts.append(#"<polyline points="\#(points.joined(separator: " "))" \#(Chart.stroke(ofLine: number))/>"#)
       }
     }
     return parts
@@ -100,9 +88,5 @@ package struct PanelChart: Sendable {
   private func share(of place: Double) -> Double {
     guard let first = places.first, let last = places.last, last > first else { return 0.5 }
     return log(place / first) / log(last / first)
-  }
-
-  private static func stroke(ofLine number: Int) -> String {
-    #"fill="none" stroke="\#(Chart.colours[number % Chart.colours.count])" stroke-width="2.5" stroke-linejoin="round""#
   }
 }
