@@ -38,7 +38,8 @@ import Testing
       "detect --region-latency 40ms", "detect --regions 3 --region-latency 1ms:2ms",
       "detect --regions 2 --region-loss 1",
       "detect --regions 2 --transport loopback", "detect --topology missing.txt", "outage --uplink region-0",
-      "outage --regions 3 --uplink mars",
+      "outage --regions 3 --uplink mars", "tiers --nodes 8", "tiers --duration 0", "tiers --transport loopback",
+      "busy --nodes 9", "busy --runs 0", "detect --amid-updates -1", "leave --amid-deploy 101",
     ])
   func refused(line: String) { #expect(throws: (any Error).self) { try parse(line) } }
 

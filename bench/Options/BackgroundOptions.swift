@@ -1,5 +1,6 @@
 #if Tools
 import ArgumentParser
+import ShoalCharts
 import ShoalSimulator
 
 /// What else happens in a cluster while a scenario plays.
@@ -21,8 +22,8 @@ struct BackgroundOptions: ParsableArguments, Sendable {
   /// The background in words, to follow the event of a scenario; empty without one.
   var words: String {
     let parts = [
-      amidUpdates > 0 ? "\(amidUpdates) updates a second" : nil,
-      amidDeploy > 0 ? "a deploy of \(amidDeploy) members a second" : nil,
+      amidUpdates > 0 ? "\(ChartTextFormatter.count(amidUpdates, "update")) a second" : nil,
+      amidDeploy > 0 ? "a deploy of \(ChartTextFormatter.count(amidDeploy, "member")) a second" : nil,
     ]
     .compactMap(\.self)
     return parts.isEmpty ? "" : " amid " + parts.joined(separator: " and ")
@@ -37,6 +38,15 @@ struct BackgroundOptions: ParsableArguments, Sendable {
     if amidUpdates > 0 { cluster.world.publishUpdates(perSecond: amidUpdates) }
     if amidDeploy > 0 { cluster.deploy(perSecond: amidDeploy) }
     cluster.run(for: Self.leadTime)
+  }
+
+  /// The curve of the members that have learned of an event. Members that a deploy has stopped meanwhile do not count.
+  ///
+  /// - Parameter end: the time until all running members knew; nil if they never did.
+  func curve(times: [Duration], of members: Int, endingAt end: Duration?) -> ConvergenceCurve {
+    guard amidDeploy > 0, let end else { return ConvergenceCurve(times: times, of: members) }
+    let inTime = times.filter { $0 <= end }
+    return ConvergenceCurve(times: inTime, of: inTime.count)
   }
 }
 #endif

@@ -161,7 +161,7 @@ struct Coordinator: BenchScenario {
     samples.add(.timeToOneCoordinator, known)
     samples.add(.takeover, known.flatMap { known in verdicts.lastDead.map { max(.zero, known - $0) } })
     samples.add(.overlap, watch.overlap)
-    samples.add(ConvergenceCurve(times: known == nil ? [] : followedAfter, of: nodes - 1))
+    samples.add(background.curve(times: known == nil ? [] : followedAfter, of: nodes - 1, endingAt: known))
     return samples
   }
 }

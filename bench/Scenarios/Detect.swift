@@ -46,9 +46,11 @@ struct Detect: BenchScenario {
     var samples = Samples()
     samples.add(.firstSuspect, last(verdicts.map(\.firstSuspected)))
     samples.add(.firstDead, last(verdicts.map(\.firstDead)))
-    samples.add(.deadEverywhere, victims == 1 || known.contains(nil) ? last(known) : last(verdicts.map(\.lastDead)))
+    let end = victims == 1 || known.contains(nil) ? last(known) : last(verdicts.map(\.lastDead))
+    samples.add(.deadEverywhere, end)
     samples.add(.falseDeaths, cluster.falseDeaths())
-    samples.add(ConvergenceCurve(times: verdicts.flatMap(\.goneAfter), of: victims * (cluster.plan.nodes - victims)))
+    let observations = victims * (cluster.plan.nodes - victims)
+    samples.add(background.curve(times: verdicts.flatMap(\.goneAfter), of: observations, endingAt: end))
     return samples
   }
 }

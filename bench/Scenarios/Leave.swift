@@ -25,11 +25,13 @@ struct Leave: BenchScenario {
     try cluster.beginMeasuring()
     try cluster.leave(name)
     var samples = Samples()
-    samples.add(.leftEverywhere, try cluster.waitUntilGone(name, limit: .seconds(60)))
+    let known = try cluster.waitUntilGone(name, limit: .seconds(60))
+    samples.add(.leftEverywhere, known)
     // Members that have missed a goodbye declare its sender dead within this time.
     try cluster.run(for: .seconds(10))
     samples.add(.falseDeaths, cluster.falseDeaths())
-    samples.add(ConvergenceCurve(times: cluster.verdicts(on: name).goneAfter, of: cluster.plan.nodes - 1))
+    samples.add(
+      background.curve(times: cluster.verdicts(on: name).goneAfter, of: cluster.plan.nodes - 1, endingAt: known))
     return samples
   }
 }

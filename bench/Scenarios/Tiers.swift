@@ -42,6 +42,7 @@ struct Tiers: SimulatedScenario {
     cluster.run(for: .seconds(duration))
     var samples = Samples()
     let victim = cluster.pick(1, among: Array(tiers.joined()))[0]
+    cluster.logCauses()
     cluster.crash(victim, .mute)
     samples.add(.deadEverywhere, cluster.waitUntilGone(victim, limit: SimulatedCluster.limit))
     let verdicts = cluster.verdicts(on: victim)

@@ -27,6 +27,28 @@ import Testing
     #expect(among.contains("shoal_members{status=\"alive\"} 4.0\n"))
   }
 
+  @Test("the updates of another member appear in the histogram of delays")
+  func updateDelays() async throws {
+    try await AgentHarness.run(beside: ["b"]) { agent, others in
+      func value(_ series: String) async throws -> Double {
+        let name = "shoal_update_delay_seconds_\(series) "
+        let line = try await get("/metrics", of: agent).text.split(separator: "\n").first { $0.hasPrefix(name) }
+        return try #require(line.flatMap { Double($0.dropFirst(name.count)) })
+      }
+      let before = (count: try await value("count"), sum: try await value("sum"))
+      var version = 0
+      // An update that a probe brings first has no known delay, so one update may not be enough.
+      #expect(
+        try await agent.waits {
+          version += 1
+          try await others[0].setTags(["version": "\(version)"])
+          return try await value("count") > before.count
+        })
+      #expect(try await value("sum") > before.sum)
+      #expect(try await value(#"bucket{le="+Inf"}"#) > before.count)
+    }
+  }
+
   private final class MailQueue: MeshPlugin {
     let restartRisks: [NodeID: String]
     let healthFindings = [ClusterHealth.Finding(level: .degraded, cause: "3 mails wait.", effect: "", remedy: "")]
