@@ -20,7 +20,7 @@ import Testing
       #expect(output.contains("| 1 among 10 members |") && output.contains("| 100 among 10 members, 5 % loss |"))
       #expect(output.contains("| a failover ends among 10 members |"))
       let ratios = try Report(path: "\(folder)/a.json").figures(Metric("worst_delay_over_classic", "1"))
-      #expect(ratios.n == 7 && ratios.max ?? 1 < 1)
+      #expect(ratios.n == 8 && ratios.max ?? 1 < 1)
       let image = try String(contentsOfFile: "\(folder)/a.svg", encoding: .utf8)
       // Three measures, with and without loss.
       #expect(image.ranges(of: "<polyline").count == 2 * 6 && !image.contains(/nan|inf/))
@@ -40,6 +40,12 @@ import Testing
     let busy = try Experiment("\(idle) \(background.option)").run().figures(scenario.metric)
     #expect(busy.n == 2)
     #expect(try busy != Experiment(idle).run().figures(scenario.metric))
+  }
+
+  @Test("a deploy that has no member to replace is refused")
+  func emptyDeploy() {
+    let error = #expect(throws: (any Error).self) { try Experiment("detect --nodes 3 --amid-deploy 1").run() }
+    #expect(error.map { ShoalBench.message(for: $0) }?.contains("raise --nodes") == true)
   }
 
   @Test("among firewalled tiers only the crashed worker dies, and the phases begin with its crash")

@@ -27,6 +27,8 @@ final class SimulatedCluster: Cluster {
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start, unless
   /// there is a quorum or there are roles, which members learn by their joins.
   private static let joiningNodes = 64
+  /// The number of first members that a deploy leaves running, as seed nodes and voters.
+  static let undeployed = 3
   static let limit = Duration.seconds(600)
 
   /// Approximate memory of a run, in bytes. Every member knows every other one, and all share the members' records.
@@ -159,17 +161,19 @@ final class SimulatedCluster: Cluster {
     world.leave(name)
   }
 
-  /// Replaces the members one after the other, from the last to the fourth: each leaves, and starts again 2 s later.
+  /// Replaces the members one after the other, from the last to the fourth, again and again: each leaves, and starts
+  /// again 2 s later.
   func deploy(perSecond rate: Int) {
     isDeploying = true
-    for (step, number) in (min(3, plan.nodes)..<plan.nodes).reversed().enumerated() {
-      let name = "node-\(number)"
-      world.after(.seconds(1) * step / rate) { world in
-        guard world.node(named: name)?.isAdmitted == true else { return }
-        world.leave(name)
-        world.after(.seconds(2)) { $0.restart(name) }
-      }
+    let names = (Self.undeployed..<plan.nodes).reversed().map { "node-\($0)" }
+    func replace(_ step: Int, in world: World) {
+      world.after(.seconds(1) / rate) { replace(step + 1, in: $0) }
+      let name = names[step % names.count]
+      guard world.node(named: name)?.isAdmitted == true else { return }
+      world.leave(name)
+      world.after(.seconds(2)) { $0.restart(name) }
     }
+    replace(0, in: world)
   }
 
   func standStill(_ name: String, _ kind: PauseName, for duration: Duration) {

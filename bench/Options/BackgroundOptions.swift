@@ -35,6 +35,9 @@ struct BackgroundOptions: ParsableArguments, Sendable {
     guard let cluster = cluster as? SimulatedCluster else {
       throw StepFailure("--amid-updates and --amid-deploy run only in the simulator: leave out --transport loopback.")
     }
+    guard amidDeploy == 0 || cluster.plan.nodes > SimulatedCluster.undeployed else {
+      throw StepFailure("--amid-deploy leaves the first \(SimulatedCluster.undeployed) members running: raise --nodes.")
+    }
     if amidUpdates > 0 { cluster.world.publishUpdates(perSecond: amidUpdates) }
     if amidDeploy > 0 { cluster.deploy(perSecond: amidDeploy) }
     cluster.run(for: Self.leadTime)

@@ -9,7 +9,7 @@ struct BusyCommand: ParsableCommand {
     abstract: "Delay and bytes of updates at 1 to 100 a second beside classic SWIM, and crashes amid updates.",
     discussion: """
       Runs "disseminate" at each rate, without loss and with 5 %. Then runs "detect", "leave" and "coordinator" in an \
-      idle cluster, amid 50 updates a second, and amid a rolling deploy that replaces the cluster in 200 s.
+      idle cluster, amid 50 updates a second, and amid a rolling deploy of 0.5 % of the members a second, but at least one.
       Example: shoal-bench busy --nodes 100 --svg busy.svg
       """)
 
@@ -24,7 +24,7 @@ struct BusyCommand: ParsableCommand {
 
   @OptionGroup var file: ReportFile
 
-  private static let rates = [1, 2, 5, 10, 20, 50, 100]
+  private static let rates = [1, 2, 5, 10, 20, 30, 50, 100]
   private static let losses = [0.0, 0.05]
 
   /// A figure that is compared with classic SWIM.
