@@ -60,14 +60,15 @@ extension EngineContext {
   ///
   /// - Parameter isChange: whether only the changed fields are sent. A refutation sends the whole record, for members
   ///   that missed the previous version.
-  mutating func publish(_ newer: MemberRecord, asChange isChange: Bool = false) {
+  mutating func publish(_ newer: MemberRecord, asChange isChange: Bool = false, refutesSuspicion: Bool = false) {
     let newer = newer.shortened()
     guard phase == .admitted, let myIndex = members.myIndex else { return members.draft(newer) }
     let older = members.me
     members.publish(newer, now: time)
     enter(
       MemberChange(
-        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil),
+        kind: .updated, index: myIndex, before: .alive, origin: .here, older: isChange ? older : nil,
+        refutesSuspicion: refutesSuspicion),
       movedFrom: older.location)
   }
 

@@ -47,6 +47,10 @@ extension Dissemination {
     }
     var batch = UpdateBatch()
     for index in catchUp.changed where context.members.isOccupied(index) {
+      // A suspicion is sent without the record, which the receiver may lack too.
+      if context.members.status(index) == .suspect {
+        batch.append(context.members.record(index), at: index, bornAt: context.now)
+      }
       batch.append(index, from: context.members.table, bornAt: context.now)
     }
     let position = RingRange.position(of: catchUp.receiver)

@@ -65,18 +65,31 @@ extension Dissemination {
 
   /// Puts an update into the next batch for all members, because another member has handed it over for this purpose.
   /// This member may know the update already.
+  ///
+  /// - Parameter former: the subject's record before this member has merged the update; nil if it was not living.
   mutating func gather(
-    _ field: borrowing ReceivedField, about subject: NodeID, bornAt: Instant?, in context: inout EngineContext
+    _ field: borrowing ReceivedField, about subject: NodeID, former: MemberRecord?, bornAt: Instant?,
+    in context: inout EngineContext
   ) {
     guard !context.isDownloading else { return }
-    news.append(field, about: context.members.find(subject), bornAt: bornAt ?? context.now)
+    let index = context.members.find(subject)
+    let isRefutation = index.map { Self.isRefutation(context.members.record($0), after: former) } ?? false
+    news.append(
+      field, about: index, isRefutation: field.tag == FieldTag.update && isRefutation, bornAt: bornAt ?? context.now)
     hasGathered = true
     planBatch(in: &context)
   }
 
+  /// Whether a record brings its member back, or only raises its incarnation.
+  private static func isRefutation(_ record: MemberRecord, after former: MemberRecord?) -> Bool {
+    guard let former else { return true }
+    return record.incarnation > former.incarnation && record.hasWords(of: former)
+  }
+
   private mutating func planBatch(in context: inout EngineContext) {
     guard !news.isFull else { return sendBatch(in: &context) }
-    armBatch(at: isUrgent ? context.now + UpdatePacing.gatherTime : pacing.due(at: context.now), in: &context)
+    guard !isUrgent else { return armBatch(at: context.now + UpdatePacing.gatherTime, in: &context) }
+    armBatch(at: pacing.due(at: context.now, awaitsSecond: hasGathered && news.count == 1), in: &context)
   }
 
   private mutating func armBatch(at due: Instant, in context: inout EngineContext) {
@@ -103,7 +116,7 @@ extension Dissemination {
     // Gathered updates are never handed on, since two members may each take the other for the gathering one.
     let mayHandOver = isPaced && !isUrgent && !hasGathered && context.phase == .admitted
     let gatherer = mayHandOver ? otherGatherer(in: &context) : nil
-    if isPaced, hasGathered { feedGatheredRecords(in: &context) }
+    if isPaced, hasGathered { feedRefutations(in: &context) }
     (batchDue, isUrgent, hasGathered) = (nil, false, false)
     let pieces = news.take(pieceBytes: pieceBytes(in: context))
     pacing.noteBatch(datagrams: pieces.count, gatherers: gathererCount(in: context), at: context.now)
@@ -118,16 +131,16 @@ extension Dissemination {
     handovers.removeAll(keepingCapacity: true)
   }
 
-  /// Moves the gathered records of living members to a feed if the latest batches have many, as when a network partition
-  /// heals.
-  private mutating func feedGatheredRecords(in context: inout EngineContext) {
+  /// Moves the gathered refutations to a feed if the latest batches have many, as when a network partition heals. Other
+  /// updates stay in the tree: a feed ends at each member that has a record already, and leaves the rest to anti-entropy.
+  private mutating func feedRefutations(in context: inout EngineContext) {
     var rest = news
-    let records = rest.removeRecords(in: context.members.table)
-    if context.now >= gatheredRecords.until {
-      gatheredRecords = (0, context.now + UpdatePacing.longestPause + UpdatePacing.batchInterval)
+    let records = rest.removeRefutations(in: context.members.table)
+    if context.now >= gatheredRefutations.until {
+      gatheredRefutations = (0, context.now + UpdatePacing.longestPause + UpdatePacing.batchInterval)
     }
-    gatheredRecords.bytes += news.bytes.count - rest.bytes.count
-    let bytes = gatheredRecords.bytes
+    gatheredRefutations.bytes += news.bytes.count - rest.bytes.count
+    let bytes = gatheredRefutations.bytes
     guard !records.isEmpty, isWorthFeed(bytes, in: context), opensFeed(forBytes: bytes, in: &context) else { return }
     news = rest
     for index in records { feed.append(index, at: context.now) }

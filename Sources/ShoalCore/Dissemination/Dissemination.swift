@@ -16,11 +16,11 @@ struct Dissemination {
   var isUrgent = false
   /// Whether `news` has updates that other members have handed over.
   var hasGathered = false
-  /// The datagrams by which they have done so. They are acknowledged once the updates are
-  /// on their way, so that the senders repeat them if this member crashes.
+  /// The datagrams that have handed updates over. They are acknowledged once the updates are on their way, so that the
+  /// senders repeat them if this member crashes.
   var handovers: [(sender: NodeID, sequence: UInt32)] = []
-  /// The bytes of whole records in the latest gathered batches, and until when further batches are added.
-  var gatheredRecords = (bytes: 0, until: Instant.zero)
+  /// The bytes of refutations in the latest gathered batches, and until when further batches are added.
+  var gatheredRefutations = (bytes: 0, until: Instant.zero)
   /// Newcomers that this member has admitted, and will announce to the cluster together.
   var announcements = UpdateBatch()
   var feed = MemberRecordFeedTree()
@@ -71,8 +71,7 @@ struct Dissemination {
       armGossip(in: &context)
       return
     }
-    let isStatusChange = change.kind == .suspected || change.kind == .died || change.kind == .recovered
-    let isRareStatusChange = isStatusChange && pacing.noteStatusChange(at: context.now)
+    let isRareStatusChange = change.isStatusChange && pacing.noteStatusChange(at: context.now)
     switch change.origin.source {
     case .here where !isRareStatusChange && isVerdictOfOthers(index, in: context), .piggyback, .repair:
       context.queueUpdate(index, sends: DisseminationQueue.followUpSends)

@@ -6,19 +6,28 @@ struct UpdateBatch {
   private struct Entry {
     let index: SlotIndex
     /// Where the update's field ends in `bytes`.
-    let end: Int
+    var end: Int
     /// When the update arose, by this member's clock.
     let bornAt: Instant
+    /// Whether the update is a gathered record that brings its member back, or only raises its incarnation.
+    var isRefutation = false
   }
 
   private(set) var bytes: [UInt8] = []
   private var entries: [Entry] = []
 
   var isEmpty: Bool { entries.isEmpty }
+  var count: Int { entries.count }
   var isFull: Bool { bytes.count >= Self.byteLimit }
 
   mutating func append(_ index: SlotIndex, from table: borrowing MemberTable, bornAt: Instant) {
     bytes.writeField(FieldTag.update) { table.writeUpdate(about: index, to: &$0) }
+    entries.append(Entry(index: index, end: bytes.count, bornAt: bornAt))
+  }
+
+  /// Adds a member's record, whatever its status is.
+  mutating func append(_ record: MemberRecord, at index: SlotIndex, bornAt: Instant) {
+    bytes.writeField(FieldTag.update) { record.write(to: &$0) }
     entries.append(Entry(index: index, end: bytes.count, bornAt: bornAt))
   }
 
@@ -30,32 +39,34 @@ struct UpdateBatch {
 
   /// Adds an update that another member has handed over for all members. `index` is nil when the updated member is
   /// unknown here.
-  mutating func append(_ field: borrowing ReceivedField, about index: SlotIndex?, bornAt: Instant) {
+  mutating func append(_ field: borrowing ReceivedField, about index: SlotIndex?, isRefutation: Bool, bornAt: Instant) {
     let content = field.bytes
     bytes.writeField(field.tag) { $0.write(content) }
-    entries.append(Entry(index: index ?? SlotIndex(-1), end: bytes.count, bornAt: bornAt))
+    entries.append(Entry(index: index ?? SlotIndex(-1), end: bytes.count, bornAt: bornAt, isRefutation: isRefutation))
   }
 
   /// Removes the updates about a member. Returns whether there were any.
   mutating func remove(about index: SlotIndex) -> Bool {
-    entries.contains { $0.index == index } && !remove { subject, _ in subject == index }.isEmpty
+    entries.contains { $0.index == index } && !remove { $0.index == index }.isEmpty
   }
 
-  /// Removes the whole records of members that are alive in `table`, and returns these members.
-  mutating func removeRecords(in table: borrowing MemberTable) -> [SlotIndex] {
-    remove { index, tag in tag == FieldTag.update && table.isOccupied(index) && table.status(index) == .alive }
+  /// Removes the refutations of members that are alive in `table`, and returns these members.
+  mutating func removeRefutations(in table: borrowing MemberTable) -> [SlotIndex] {
+    remove { $0.isRefutation && table.isOccupied($0.index) && table.status($0.index) == .alive }
   }
 
-  private mutating func remove(where isRemoved: (_ subject: SlotIndex, _ tag: UInt8) -> Bool) -> [SlotIndex] {
+  private mutating func remove(where isRemoved: (Entry) -> Bool) -> [SlotIndex] {
     let all = self
     self = UpdateBatch()
     var (removed, start) = ([SlotIndex](), 0)
     for entry in all.entries {
-      if isRemoved(entry.index, all.bytes[start]) {
+      if isRemoved(entry) {
         removed.append(entry.index)
       } else {
         bytes += all.bytes[start..<entry.end]
-        entries.append(Entry(index: entry.index, end: bytes.count, bornAt: entry.bornAt))
+        var kept = entry
+        kept.end = bytes.count
+        entries.append(kept)
       }
       start = entry.end
     }

@@ -14,6 +14,9 @@ package struct UpdatePacing {
   package static let batchInterval = Nanoseconds.seconds(1) / 16
   /// The longest time between two batches. In a flood of updates, batches grow instead.
   package static let longestPause = 5 * batchInterval
+  /// How long the budget has no room after a tree has used it up, unless a later tree leaves some. At the rate of the budget,
+  /// two updates arise in this time. They share a tree, and the saved tree lets the next updates leave at once.
+  package static let restTime = 2 * Nanoseconds.seconds(1) / treesPerSecond
   /// Updates that arise within this time share one tree, even while the budget has room.
   package static let gatherTime = Nanoseconds.milliseconds(1) / 2
 
@@ -21,13 +24,17 @@ package struct UpdatePacing {
   /// Suspicions, deaths and recoveries have a budget of their own, so that other updates do not delay them.
   private var statusChanges = TokenBucket(perSecond: 4, burst: 8)
   private var nextBatchAt = Instant.zero
+  private var restsUntil = Instant.zero
 
   package init() {}
 
-  package mutating func hasRoom(at now: Instant) -> Bool { trees.available(at: now) > Self.treeBurst }
+  package mutating func hasRoom(at now: Instant) -> Bool { now >= restsUntil && hasToken(at: now) }
 
   /// Counts a tree that this member has started or received.
-  package mutating func noteTree(at now: Instant) { _ = trees.take(at: now) }
+  package mutating func noteTree(at now: Instant) {
+    _ = trees.take(at: now)
+    restsUntil = hasToken(at: now) ? now : now + Self.restTime
+  }
 
   /// Counts a suspicion, a death or a recovery. Returns whether these are rare enough for each to be sent at once.
   package mutating func noteStatusChange(at now: Instant) -> Bool { statusChanges.take(at: now) }
@@ -42,8 +49,13 @@ package struct UpdatePacing {
   }
 
   /// When to send an update that arises now.
-  package mutating func due(at now: Instant) -> Instant {
+  ///
+  /// - Parameter awaitsSecond: whether the update is the only one that this member has gathered. Its batch would save no tree.
+  package mutating func due(at now: Instant, awaitsSecond: Bool = false) -> Instant {
     let soonest = now + Self.gatherTime
-    return hasRoom(at: now) ? soonest : max(soonest, nextBatchAt)
+    guard !hasRoom(at: now) else { return soonest }
+    return max(soonest, nextBatchAt, awaitsSecond ? restsUntil : now)
   }
+
+  private mutating func hasToken(at now: Instant) -> Bool { trees.available(at: now) > Self.treeBurst }
 }

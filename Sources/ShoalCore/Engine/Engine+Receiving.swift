@@ -128,11 +128,17 @@ extension Engine {
     _ field: borrowing ReceivedField, from origin: UpdateOrigin
   ) throws(WireError) {
     let claim: MembershipUpdate.Claim
+    // The record that a handed-over update may replace.
+    var former: MemberRecord?
     switch field.tag {
     case FieldTag.update:
       guard ReceivedUpdate.isKnown(field.bytes) else { return }
       let update = try ReceivedUpdate(from: field.bytes)
       claim = update.claim
+      if origin.source == .handover, let index = context.members.find(claim.id), context.members.status(index).isLiving
+      {
+        former = context.members.record(index)
+      }
       let isKept = update.kind != .alive && keepsIfEarly(field, about: claim.id, base: nil, from: origin)
       if !isKept { _ = try merge(update, from: origin) }
     case FieldTag.change:
@@ -144,7 +150,9 @@ extension Engine {
     case FieldTag.feed where origin.source == .tree: return invited(by: origin.teller)
     default: return
     }
-    if origin.source == .handover { dissemination.gather(field, about: claim.id, bornAt: origin.bornAt, in: &context) }
+    if origin.source == .handover {
+      dissemination.gather(field, about: claim.id, former: former, bornAt: origin.bornAt, in: &context)
+    }
   }
 
   private mutating func answer(

@@ -38,7 +38,8 @@ extension FailureDetector {
     health.apply(1)
     let reign: TermClaim?? = endsReign ? .some(nil) : nil
     let me = context.members.me
-    context.publish(me.with(incarnation: max(me.incarnation, incarnation) + 1, reign: reign))
+    // When a network partition heals, all members refute their deaths at once. Only a suspicion has a deadline.
+    context.publish(me.with(incarnation: max(me.incarnation, incarnation) + 1, reign: reign), refutesSuspicion: !asDead)
   }
 
   /// Refutes this member's death without showing a stable connection first, because the quorum needs its vote.

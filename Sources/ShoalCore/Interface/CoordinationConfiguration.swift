@@ -13,7 +13,7 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// 1 min. A lower value speeds up failover, but members more often act on a list that is about to change.
   public var settleTime: Duration = .milliseconds(200)
   /// The longest wait of a successor for that list to stay unchanged, as a multiple of `settleTime`. Default 5, 1 to
-  /// 100,000. With 1, a rolling deploy does not slow down a failover. The first election waits without a limit.
+  /// 100,000. With 1, a rolling deploy does not lengthen the wait. The first election waits without a limit.
   public var settleLimitFactor: Int = 5
 
   /// The voters. A coordinator needs the votes of a majority of them. Default none. Give all servers the same quorum.

@@ -32,6 +32,11 @@ struct MemberChange {
   var hasMoved = false
   /// Whether it names another zone or region.
   var hasChangedZone = false
+  /// Whether this member publishes its record to refute a suspicion.
+  var refutesSuspicion = false
+
+  /// Whether other members change the member's status between alive, suspect and dead when they hear of the change.
+  var isStatusChange: Bool { kind == .suspected || kind == .died || kind == .recovered || refutesSuspicion }
 
   var wasLiving: Bool { before?.isLiving ?? false }
 }

@@ -17,6 +17,18 @@ struct UpdatePacingTests {
     #expect(due == start + UpdatePacing.batchInterval)
   }
 
+  @Test(
+    "after the last tree of the budget, a gathered update waits for a second one, but only for the time of two trees")
+  func rest() {
+    var pacing = UpdatePacing()
+    for _ in 0..<UpdatePacing.treeBurst { pacing.noteTree(at: start) }
+    let later = start + .milliseconds(60)
+    let (alone, together) = (pacing.due(at: later, awaitsSecond: true), pacing.due(at: later))
+    #expect(alone == start + .milliseconds(100) && together == later + UpdatePacing.gatherTime)
+    let (hasRoomLater, hasRoomAfterRest) = (pacing.hasRoom(at: later), pacing.hasRoom(at: alone))
+    #expect(!hasRoomLater && hasRoomAfterRest)
+  }
+
   @Test("after any flood, the budget has room again within half a second")
   func recovery() {
     var pacing = UpdatePacing()

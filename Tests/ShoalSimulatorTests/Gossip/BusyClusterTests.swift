@@ -38,6 +38,51 @@ import Testing
     #expect(world.violations == [])
   }
 
+  @Test("a little above the budget, only the excess waits", arguments: [(21, 20), (25, 12)])
+  func excess(rate: Int, immediate: Int) throws {
+    let world = Self.formed(40, seed: 1)
+    // The first updates use up the burst of the budget.
+    world.publishUpdates(perSecond: rate, until: world.now + .seconds(15))
+    world.run(for: .seconds(15))
+    var (learners, counted) = ([String: Int](), 0)
+    world.onEvent = { _, _, event in
+      if case .updated(let member) = event, let value = member.tags["news"] { learners[value, default: 0] += 1 }
+    }
+    for number in 0..<25 {
+      world.setTags(["news": "\(number)"], of: "node-\(number)")
+      world.run(for: .milliseconds(5))
+      if learners["\(number)"] == 40 { counted += 1 }
+      world.run(for: .seconds(1) / rate - .milliseconds(5))
+    }
+    #expect(counted >= immediate)
+  }
+
+  @Test("the last changes of a flood reach all members with its last batches", arguments: 1...4)
+  func flood(seed: UInt64) {
+    let world = Self.formed(40, seed: seed)
+    world.publishUpdates(perSecond: 1_000, until: world.now + .seconds(2))
+    world.run(for: .seconds(2))
+    #expect(world.run(until: \.isOneView, limit: .milliseconds(700)) != nil)
+    world.run(for: .seconds(2))
+    #expect(world.violations == [])
+  }
+
+  @Test("amid 100 updates a second, a refutation spreads within milliseconds", arguments: 1...3)
+  func refutation(seed: UInt64) throws {
+    let world = Self.formed(40, seed: seed)
+    for number in 0..<2_000 {
+      world.after(.milliseconds(10 * number)) { $0.setTags(["load": "\(number)"], of: "node-\(10 + number % 30)") }
+    }
+    world.run(for: .seconds(1))
+    func suspecting(_ world: World) -> Int { world.admitted.count { world.status(of: "node-9", at: $0) == .suspect } }
+    let accused = try #require(world.node(named: "node-9"))
+    world.split(["node-9"])
+    try #require(world.run(until: { suspecting($0) == 39 }, limit: .seconds(15)) != nil)
+    world.heal()
+    try #require(world.run(until: { _ in accused.engine.counters.refutationsSent > 0 }, limit: .seconds(1)) != nil)
+    #expect(world.run(until: { suspecting($0) == 0 }, limit: .milliseconds(5)) != nil)
+  }
+
   @Test("changes that overtake each other are all applied, in order", arguments: 1...3)
   func overtaking(seed: UInt64) {
     var network = NetworkConditions.lan
