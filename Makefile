@@ -143,6 +143,8 @@ test-build:
 	@scripts/install
 	@$(if $(filter SystemTests FieldTests,$(or $(SHOAL_ONLY_TESTS),FieldTests)),.ci/install-field)
 	$(BUILD) $(EVERYTHING) --build-tests
+	@# The plan of some tests lacks the other products, so a later build must not reuse it.
+	@$(if $(SHOAL_ONLY_TESTS),rm -f .build/release.yaml)
 
 field: test-build ## Test agents in network namespaces, with broken links and firewalls. Part of `test`.
 	@.ci/test $(TEST) $(SERIAL) -- --filter '^FieldTests[.]' --skip '$(LOAD)|UpgradeTests'
