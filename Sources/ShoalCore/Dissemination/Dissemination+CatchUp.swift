@@ -1,8 +1,10 @@
-/// A member that broadcast trees may miss for a moment, and the members that have changed in that moment.
+/// A member that broadcast trees may miss for a moment, and the changed members that it has yet to be sent.
 struct CatchUp {
   /// The most receivers and changes that are remembered. Anti-entropy brings the rest.
   static let receiverLimit = 64
   static let changeLimit = 256
+  /// Changes within this time are sent together.
+  static let gatherTime = Nanoseconds.milliseconds(10)
 
   /// How long trees may miss a member that has joined or moved, because their senders have yet to hear of that.
   static func window(in context: borrowing EngineContext) -> Nanoseconds {
@@ -10,7 +12,7 @@ struct CatchUp {
   }
 
   let receiver: NodeID
-  let due: Instant
+  let end: Instant
   var changed: [SlotIndex] = []
 }
 
@@ -19,29 +21,36 @@ struct CatchUp {
 extension Dissemination {
   mutating func beginCatchUp(of receiver: NodeID, in context: inout EngineContext) {
     guard context.isUsingTrees, catchUps.count < CatchUp.receiverLimit else { return }
-    let due = context.now + CatchUp.window(in: context)
-    catchUps.append(CatchUp(receiver: receiver, due: due))
-    context.timers.set(.catchUp, at: due)
+    let end = context.now + CatchUp.window(in: context)
+    catchUps.append(CatchUp(receiver: receiver, end: end))
+    context.timers.set(.catchUp, at: end)
   }
 
-  mutating func noteForCatchUp(_ change: MemberChange, in context: borrowing EngineContext) {
+  mutating func noteForCatchUp(_ change: MemberChange, in context: inout EngineContext) {
     guard !change.origin.source.bringsOldUpdates, change.kind != .repeated else { return }
+    let isPlanned = catchUps.contains { !$0.changed.isEmpty }
     for place in catchUps.indices where catchUps[place].receiver != context.members.id(change.index) {
       let isNoted = catchUps[place].changed.contains(change.index)
       if !isNoted, catchUps[place].changed.count < CatchUp.changeLimit {
         catchUps[place].changed.append(change.index)
       }
     }
+    if !isPlanned, catchUps.contains(where: { !$0.changed.isEmpty }) {
+      context.timers.set(.catchUp, at: context.now + CatchUp.gatherTime)
+    }
   }
 
-  /// Sends the changes to the receivers whose time has come, or to all if this member is leaving.
-  mutating func finishCatchUps(in context: inout EngineContext) {
-    let limit = context.phase == .leaving ? Instant(nanoseconds: .max) : context.now
-    for catchUp in catchUps where catchUp.due <= limit { finish(catchUp, in: &context) }
-    catchUps.removeAll { $0.due <= limit }
+  /// Sends the noted changes, and forgets the receivers that broadcast trees reach by now.
+  mutating func sendCatchUps(in context: inout EngineContext) {
+    for place in catchUps.indices where !catchUps[place].changed.isEmpty {
+      send(catchUps[place], in: &context)
+      catchUps[place].changed = []
+    }
+    let now = context.now
+    catchUps.removeAll { $0.end <= now }
   }
 
-  private mutating func finish(_ catchUp: CatchUp, in context: inout EngineContext) {
+  private mutating func send(_ catchUp: CatchUp, in context: inout EngineContext) {
     guard let receiver = context.members.find(catchUp.receiver), context.members.status(receiver).isLiving else {
       return
     }

@@ -28,7 +28,7 @@ extension Dissemination {
   mutating func sayFarewell(in context: inout EngineContext) {
     if context.isUsingTrees {
       sendBatch(in: &context)
-      finishCatchUps(in: &context)
+      sendCatchUps(in: &context)
     } else {
       gossipNow(fanout: context.settings.farewellFanout, in: &context)
     }

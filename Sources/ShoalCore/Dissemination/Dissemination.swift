@@ -52,7 +52,7 @@ struct Dissemination {
   /// without help; changes that begin at this member need a new tree.
   mutating func follow(_ change: MemberChange, in context: inout EngineContext) {
     let index = change.index
-    noteForCatchUp(change, in: context)
+    noteForCatchUp(change, in: &context)
     if change.hasChangedZone { noteMove(change, in: &context) }
     measure(change, in: &context)
     if change.kind == .joined, change.origin.source == .admission || change.origin.source == .tree { feed.close() }

@@ -40,11 +40,11 @@ extension Engine {
       _ = merge(.alive(joiner), from: UpdateOrigin(source: followsFeed ? .feed : .piggyback, teller: joiner.id))
     }
     guard context.phase != .stopped else { return }
-    dissemination.beginCatchUp(of: joiner.id, in: &context)
     servePage(from: 0, on: id)
   }
 
   mutating func servePage(from cursor: UInt32, on id: StreamID) {
+    if cursor == 0, let joiner = context.streams[id]?.peer { dissemination.beginCatchUp(of: joiner, in: &context) }
     let next = antiEntropy.writePage(from: cursor, on: id, of: nil, in: &context)
     dissemination.feed.served(on: id, nextSlot: next, in: &context)
   }

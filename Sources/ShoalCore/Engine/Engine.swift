@@ -189,7 +189,7 @@ package struct Engine: ~Copyable {
       case .compare: antiEntropy.compareAgain(in: &context)
       case .metadata: metadata.metadataDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .news: dissemination.batchTimerFired(in: &context)
-      case .catchUp: dissemination.finishCatchUps(in: &context)
+      case .catchUp: dissemination.sendCatchUps(in: &context)
       case .ringChange: detector.planProbeByNewRing(in: &context)
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination:

@@ -76,9 +76,9 @@ import Testing
     world.run(for: .seconds(1))
     func suspecting(_ world: World) -> Int { world.admitted.count { world.status(of: "node-9", at: $0) == .suspect } }
     let accused = try #require(world.node(named: "node-9"))
-    world.split(["node-9"])
+    world.blockIO("node-9")
     try #require(world.run(until: { suspecting($0) == 39 }, limit: .seconds(15)) != nil)
-    world.heal()
+    world.unblockIO("node-9")
     try #require(world.run(until: { _ in accused.engine.counters.refutationsSent > 0 }, limit: .seconds(1)) != nil)
     #expect(world.run(until: { suspecting($0) == 0 }, limit: .milliseconds(5)) != nil)
   }
@@ -87,7 +87,7 @@ import Testing
   func overtaking(seed: UInt64) {
     var network = NetworkConditions.lan
     network.jitter = .milliseconds(4)
-    let world = Self.formed(30, seed: seed, network: network)
+    let world = Self.formed(100, seed: seed, network: network)
     var seen: [String: [String]] = [:]
     world.onEvent = { _, node, event in
       if case .updated(let member) = event, let value = member.tags["news"] { seen[node, default: []].append(value) }
@@ -97,7 +97,23 @@ import Testing
       world.run(for: .milliseconds(1))
     }
     world.run(for: .milliseconds(40))
-    #expect(seen.count == 30 && seen.values.allSatisfy { $0.last == "5" && $0 == $0.sorted() }, "\(seen)")
+    #expect(seen.count == 100 && seen.values.allSatisfy { $0.last == "5" && $0 == $0.sorted() }, "\(seen)")
+    world.run(for: .seconds(2))
+    #expect(world.violations == [])
+  }
+
+  @Test("a joiner gets the updates that are on their way while it downloads the member list", arguments: 1...14)
+  func joining(seed: UInt64) {
+    var network = NetworkConditions.lan
+    (network.latency, network.jitter) = (.milliseconds(10), .milliseconds(30))
+    let world = Self.formed(30, seed: seed, network: network)
+    world.join("new", through: ["node-0"])
+    world.run(until: { $0.status(of: "new", at: "node-0") == .alive }, limit: .seconds(3))
+    world.run(for: .milliseconds(20))
+    world.setTags(["news": "1"], of: "node-3")
+    let time = world.run(until: { $0.members(at: "new").contains { $0.tags["news"] == "1" } }, limit: .seconds(5))
+    #expect(time ?? .seconds(5) < .milliseconds(250))
+    #expect(world.node(named: "new")?.engine.counters.updatesRepaired == 0)
   }
 
   @Test("members that join and leave amid 100 updates a second miss none, and none misses them", arguments: 1...3)
