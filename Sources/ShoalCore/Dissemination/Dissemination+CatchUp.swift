@@ -1,9 +1,9 @@
-/// A member that broadcast trees may miss for a moment, and the changed members that it has yet to be sent.
+/// A member that broadcast trees may miss for a moment, and the changes that wait to be sent to it.
 struct CatchUp {
   /// The most receivers and changes that are remembered. Anti-entropy brings the rest.
   static let receiverLimit = 64
   static let changeLimit = 256
-  /// Changes within this time are sent together.
+  /// Changes within this time share a datagram, so that a busy cluster does not send a joiner one for each change.
   static let gatherTime = Nanoseconds.milliseconds(10)
 
   /// How long trees may miss a member that has joined or moved, because their senders have yet to hear of that.

@@ -14,14 +14,14 @@ package struct UpdatePacing {
   package static let batchInterval = Nanoseconds.seconds(1) / 16
   /// The longest time between two batches. In a flood of updates, batches grow instead.
   package static let longestPause = 5 * batchInterval
-  /// How long the budget has no room after a tree has used it up, unless a later tree leaves some. At the rate of the budget,
-  /// two updates arise in this time. They share a tree, and the saved tree lets the next updates leave at once.
+  /// How long the budget stays closed after a tree has used it up. Two updates at the rate of the budget fit in this time.
+  /// They share a tree, and the saved tree lets the next updates leave at once.
   package static let restTime = 2 * Nanoseconds.seconds(1) / treesPerSecond
   /// Updates that arise within this time share one tree, even while the budget has room.
   package static let gatherTime = Nanoseconds.milliseconds(1) / 2
 
   private var trees = TokenBucket(perSecond: treesPerSecond, burst: 2 * treeBurst)
-  /// Suspicions, deaths and recoveries have a budget of their own, so that other updates do not delay them.
+  /// Suspicions, refutations and deaths have a budget of their own, so that other updates do not delay them.
   private var statusChanges = TokenBucket(perSecond: 4, burst: 8)
   private var nextBatchAt = Instant.zero
   private var restsUntil = Instant.zero
@@ -36,7 +36,7 @@ package struct UpdatePacing {
     restsUntil = hasToken(at: now) ? now : now + Self.restTime
   }
 
-  /// Counts a suspicion, a death or a recovery. Returns whether these are rare enough for each to be sent at once.
+  /// Counts a suspicion, a refutation or a death. Returns whether these are rare enough for each to be sent at once.
   package mutating func noteStatusChange(at now: Instant) -> Bool { statusChanges.take(at: now) }
 
   package mutating func noteBatch(datagrams: Int, gatherers: Int, at now: Instant) {
@@ -50,7 +50,7 @@ package struct UpdatePacing {
 
   /// When to send an update that arises now.
   ///
-  /// - Parameter awaitsSecond: whether the update is the only one that this member has gathered. Its batch would save no tree.
+  /// - Parameter awaitsSecond: whether this member has gathered no other update, so that its batch would save no tree.
   package mutating func due(at now: Instant, awaitsSecond: Bool = false) -> Instant {
     let soonest = now + Self.gatherTime
     guard !hasRoom(at: now) else { return soonest }
