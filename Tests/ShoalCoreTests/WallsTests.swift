@@ -12,8 +12,8 @@ import Testing
     ],
     "ShoalStore": ["Map", "Messages", "Register", "Partition", "Stores", "Placement"],
     "Shoal": [
-      "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Configuration",
-      "Driver", "Mesh", "Stores", "Client",
+      "Primitives", "Runtime", "Observability", "Disk", "Transport", "Links", "Discovery", "Messaging", "Pools",
+      "Configuration", "Driver", "Mesh", "Stores", "Client",
     ],
   ]
 
