@@ -206,6 +206,7 @@ ifneq ($(ARGS),)
 else
 	journal=.build/histories-$$(cksum <.build/release/HistorySearch | cut -d' ' -f1); \
 	.build/release/HistorySearch all 3 $$journal; status=$$?; \
+	.build/release/HistorySearch web 3 $$journal || status=1; \
 	.build/release/HistorySearch random $(FIRST) $(HISTORIES) $$journal && exit $$status
 endif
 

@@ -79,7 +79,7 @@ func tests(
 /// The files of the agent's live page.
 let pageFiles = [
   "page.html", "page.css", "tools.js", "words.js", "data.js", "timeline.js", "verdict.js", "attention.js", "facts.js",
-  "regions.js", "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js",
+  "regions.js", "members.js", "table.js", "keys.js", "details.js", "actions.js", "day.js", "link.js", "pools.js",
 ]
 
 let libraries = [
@@ -294,6 +294,10 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     example("StoreService", ["ShoalAdmin"], lifecycle), example("RedisStorage", nio),
     example("Swarm", ["ShoalCRDT", "ShoalRecipes"]), example("Registers", ["ShoalRaft"], nio),
   ]
+  // The examples of release 0.6 lack this one.
+  if examples == "Examples" {
+    package.targets += [example("ShardedCache", lifecycle, products("Hummingbird", of: "hummingbird", when: tools))]
+  }
 }
 
 // `make quick` and `make test ONLY=` name their test targets. SwiftPM builds all targets before any test, so the others are left out here.

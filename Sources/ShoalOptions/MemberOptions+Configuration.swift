@@ -71,6 +71,7 @@ extension MemberOptions {
     if let crossRegionTimeout { configuration.detection.crossRegionTimeout = .seconds(crossRegionTimeout) }
     if suspicion == .phi { configuration.detection.suspicionPolicy = PhiAccrualPolicy() }
     configuration.panicThreshold = (panicThreshold ?? 0) / 100
+    if let poolHold { configuration.poolHoldTime = .seconds(poolHold) }
     if compress { configuration.compression = .zlib }
     coordination.apply(to: &configuration)
     configuration.coordination.isEligible = !notEligible

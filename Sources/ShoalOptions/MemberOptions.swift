@@ -211,6 +211,12 @@ package struct MemberOptions: ParsableArguments {
     })
   package var panicThreshold: Double?
 
+  @Option(
+    help: ArgumentHelp(
+      "Seconds for which a pool with too few available members keeps those that have died or left. 0 to 86400. Default 300.",
+      valueName: "seconds"), transform: UnitParser.seconds)
+  package var poolHold: Double?
+
   @Flag(help: "Compress messages and store entries above 1 KiB if both members set this option. For slow links.")
   package var compress = false
 
@@ -277,6 +283,9 @@ package struct MemberOptions: ParsableArguments {
     }
     if let crossRegionTimeout, !(0.1...3_600).contains(crossRegionTimeout) {
       throw ValidationError("--cross-region-timeout is \(crossRegionTimeout), but must be 0.1 to 3600 seconds.")
+    }
+    if let poolHold, !(0...86_400).contains(poolHold) {
+      throw ValidationError("--pool-hold is \(poolHold), but must be 0 to 86400 seconds.")
     }
     if suspicion == .phi, toleratedFreeze != nil {
       throw ValidationError("--suspicion phi computes its own timeouts; drop it, or drop --tolerated-freeze.")

@@ -69,7 +69,7 @@ extension ClientDriver {
     if canHelp(home) { return home }
     // If its home cannot help, the client always asks the same other member, and so needs few connections.
     let others = try MeshClient.helpers(among: members, besides: unable)
-    let serving = publisher.pools.panic.serving(others)
+    let serving = publisher.pools.rule.serving(others)
     return failedCalls.pick(.hash("\(nodeID)"), from: serving, with: failedCalls.dice(by: gate)) ?? others.first
   }
 }

@@ -19,6 +19,7 @@ final class ClientDriver: @unchecked Sendable {
   let unreadableEntries = UnreadableEntries()
   let clusterClock: ClusterClock
   let publisher: EventPublisher
+  let poolMemory: ClientPoolMemory
 
   private var listDiffer = MemberListDiffer()
   private var knownHome: NodeID?
@@ -49,7 +50,8 @@ final class ClientDriver: @unchecked Sendable {
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery(), reporter: reporter))
     self.configuration = configuration
     clusterClock = ClusterClock(reporter: reporter, gate: loop.messages.gate)
-    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, panicThreshold: configuration.panicThreshold)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, poolRule: configuration.poolRule)
+    poolMemory = ClientPoolMemory(holdTime: configuration.poolHoldTime)
     failedCalls = RecentlyFailedPeers(runtime)
     subscriber = ClientTopicSubscriber(clock: runtime.clock)
     placements = PlacementView(PlacementConfiguration()) { runtime.monotonic }
@@ -198,7 +200,10 @@ extension ClientDriver: NodeLoopDelegate {
 
   func didStep(wasEngineCalled: Bool) {
     let (members, revision) = read { ($0.members, $0.membersRevision) }
-    let events = listDiffer.follow(members, revision: revision) { publisher.hasReaders }
+    let events = listDiffer.follow(members, revision: revision)
+    if poolMemory.follow(events, list: members, hasHome: read { $0.home != nil }, at: runtime.monotonic) {
+      publisher.wakeForDoubts()
+    }
     if !events.isEmpty { publisher.publish(events) { _ in } }
     noteHome()
     askHome()

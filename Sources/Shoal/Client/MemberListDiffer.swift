@@ -8,13 +8,10 @@ struct MemberListDiffer {
 
   /// Returns the events that lead from the previous list to this one, with those of departed members first.
   ///
-  /// - Parameters:
-  ///   - members: sorted by NodeID.
-  ///   - isWanted: whether any reader needs the events. Finding them costs a pass over both lists.
-  mutating func follow(_ members: [Member], revision: UInt64, isWanted: () -> Bool) -> [MeshEvent] {
+  /// - Parameter members: sorted by NodeID.
+  mutating func follow(_ members: [Member], revision: UInt64) -> [MeshEvent] {
     guard exchange(&self.revision, with: revision) != revision else { return [] }
     var former = exchange(&known, with: members)[...]
-    guard isWanted() else { return [] }
     var (gone, changes) = ([Member](), [MeshEvent]())
     for member in members.map({ $0.with(isResponsive: $0.status == .alive) }) {
       while let first = former.first, first.id < member.id { gone.append(former.removeFirst()) }

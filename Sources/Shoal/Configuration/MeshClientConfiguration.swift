@@ -18,6 +18,9 @@ public struct MeshClientConfiguration: Sendable {
   public var handlers = MessageHandlers()
   /// The share of healthy members below which impaired ones get calls too; see `MeshConfiguration.panicThreshold`.
   public var panicThreshold: Double = 0
+  /// How long a pool with too few available members keeps those that have gone; see `MeshConfiguration.poolHoldTime`.
+  public var poolHoldTime: Duration = .seconds(300)
+  var poolRule: PoolRule { PoolRule(panicThreshold: panicThreshold, holdTime: poolHoldTime) }
   /// Timings with which the client searches for a member that accepts it, and asks that member for the list of all
   /// members.
   public var client = ClientConfiguration()
@@ -48,7 +51,7 @@ public struct MeshClientConfiguration: Sendable {
       throw MeshError(.invalidConfiguration, "clusterID is \"\(clusterID)\", but must be 1 to 64 bytes of UTF-8")
     }
     try handlers.validate()
-    try PanicThreshold.validate(panicThreshold)
+    try poolRule.validate()
     do {
       try client.validate()
       try messaging.validate()

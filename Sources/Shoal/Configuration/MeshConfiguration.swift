@@ -70,10 +70,15 @@ public struct MeshConfiguration: Sendable {
   }
   /// Checks whether the service that embeds this member is healthy. Default nil: the service counts as healthy.
   public var healthCheck: HealthCheck?
-  /// The share of healthy members below which `pick` and `availableMembers` use impaired members too, 0 to 1. It counts
+  /// The share of healthy members below which pools, `pick` and `availableMembers` use impaired members too, 0 to 1. It counts
   /// among the members with the wanted tags. Raise it if a few healthy members could not carry all calls. Default 0:
   /// impaired members get calls only when none is healthy.
   public var panicThreshold: Double = 0
+  /// How long a `MemberPool` with too few available members keeps those that have died or left, 0 to 24 h. It bridges a
+  /// restart of the agents beside services that go on running. The time does not run while the view is doubtful, and ends
+  /// with `membership.tombstoneLifetime`. Default 5 min.
+  public var poolHoldTime: Duration = .seconds(300)
+  var poolRule: PoolRule { PoolRule(panicThreshold: panicThreshold, holdTime: poolHoldTime) }
   /// The application's own state machines, which this member runs on its event loop beside the membership protocol.
   /// One of them may be an `Election`, which then elects the coordinator. Default none.
   public var components: [any Component] = []
@@ -193,7 +198,7 @@ public struct MeshConfiguration: Sendable {
     _ = try keyring()
     try handlers.validate()
     try validateComponents()
-    try PanicThreshold.validate(panicThreshold)
+    try poolRule.validate()
     do { try settings.validate() } catch { throw MeshError(.invalidConfiguration, error.description) }
     guard coordination.role != .server || role == .member else {
       throw MeshError(.invalidConfiguration, "an observer cannot be a server; leave role or coordination.role unset")

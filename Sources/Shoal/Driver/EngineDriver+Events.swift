@@ -107,6 +107,7 @@ extension EngineDriver: MemberOnlyMessageHooks {
 
   var isFetchingMembers: Bool { engine.isFetchingMembers }
   func knows(_ id: NodeID) -> Bool { engine.knows(id) }
+  func isEvicted(_ id: NodeID) -> Bool { engine.member(id)?.leaveReason == .evicted }
   func memberListPage(for query: MemberListPageRequest) -> [UInt8]? { engine.memberListPage(for: query) }
   func serve(_ request: MessageReceiver.Item) -> Bool {
     layers?.configured.contains { $0.serve(ClientRequest(item: request)) } ?? false

@@ -91,7 +91,7 @@ final class EngineDriver: @unchecked Sendable {
       seeds: SeedFinder(clusterID: clusterID, keys: keys, discovery: configuration.discovery, reporter: reporter))
     datagrams = DatagramEncryptionLayer(
       port, identity: identity, clusterID: clusterID, keyring: keyring, pairs: pairs, reporter: reporter)
-    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, panicThreshold: configuration.panicThreshold)
+    publisher = EventPublisher(startedAt: runtime.now.wallMilliseconds, poolRule: configuration.poolRule)
     publisher.publish([]) { $0.drain = drain }
     executor = LoopExecutor(reporter.eventLoop, afterwards: runtime.executor)
     log = MembershipEventLogger(reporter, name: identity.name, tracer: configuration.tracer)

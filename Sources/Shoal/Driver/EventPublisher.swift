@@ -29,6 +29,10 @@ final class EventPublisher: Sendable {
     var backpressure = SlowSubscriberStatus()
     /// The errors of the coordinator's jobs that do not run now, oldest first.
     var jobFailures: [JobFailure] = []
+    /// The number of calls of `whileCoordinating` that have not returned.
+    var jobCount = 0
+    /// The latest term whose coordinator was asked whether it has a job.
+    var checkedTerm: Reign?
     /// The revision of the member table up to which events were published.
     var membersRevision: UInt64 = 0
     /// Whether this process is admitted, and has the list of members.
@@ -61,13 +65,14 @@ final class EventPublisher: Sendable {
   let memberLists = MemberLists()
   let doubt = ViewCache<Bool>()
   let trustedMembers = ViewCache<[Member]>()
+  let poolHistory = ViewCache<PoolHistory>()
   let pools: CandidatePools
   let load = CPUUsageMeter()
   let results = ComponentResults()
   private let state = Mutex(State())
 
-  init(startedAt: UInt64, panicThreshold: Double) {
-    (self.startedAt, pools) = (startedAt, CandidatePools(panic: PanicThreshold(share: panicThreshold)))
+  init(startedAt: UInt64, poolRule: PoolRule) {
+    (self.startedAt, pools) = (startedAt, CandidatePools(rule: poolRule))
   }
 
   func read<Value: Sendable>(_ body: @Sendable (borrowing State) -> Value) -> Value {
@@ -88,7 +93,7 @@ final class EventPublisher: Sendable {
 
   /// Tells readers of member lists that the doubted members may have changed. No public event stands for that.
   func wakeForDoubts() {
-    state.withLock { for reader in $0.readers where reader.followsDoubts { reader.mailbox?.put([.isolationEnded]) } }
+    state.withLock { for reader in $0.readers where reader.followsDoubts { reader.mailbox?.wake() } }
   }
 
   func finish() {
@@ -98,9 +103,6 @@ final class EventPublisher: Sendable {
       state.readers.removeAll()
     }
   }
-
-  /// Whether events have any effect.
-  var hasReaders: Bool { pools.isInUse || state.withLock { !$0.readers.isEmpty } }
 
   /// Subscribes a reader to the events. A change that the member lists do not show after this call follows as an event.
   ///

@@ -144,6 +144,9 @@ final class MemberEventMailbox: Sendable {
     if let (waiter, event) = handover { waiter.resume(returning: event) }
   }
 
+  /// Wakes a reader that looks the state up by itself, and passes no event on.
+  func wake() { put([.isolationEnded]) }
+
   /// Makes a snapshot the first event, even after `finish`. Call it before the first read.
   func begin(with members: [Member]) { state.withLock { $0.ready.append(.snapshot(members)) } }
 

@@ -24,6 +24,8 @@ protocol MemberOnlyMessageHooks: AnyObject {
   func name(of id: NodeID) -> String
   /// Whether a process is a member, or was one and is remembered.
   func knows(_ id: NodeID) -> Bool
+  /// Whether an operator has evicted a member that is remembered.
+  func isEvicted(_ id: NodeID) -> Bool
   /// Whether a publisher's first publications may have been meant for this member: the publisher has joined later, was
   /// out of reach, or has failed.
   func mayHaveMissedStart(of id: NodeID) -> Bool
@@ -319,6 +321,9 @@ final class MessageDriver: @unchecked Sendable {
     case Message.pingName: answer(request, with: [], to: asker)
     case Message.clockName: answer(request, with: Array("\(reporter.runtime.now.wallMilliseconds)".utf8), to: asker)
     case Message.membersName: answerMembers(request, to: asker)
+    case Message.evictedName:
+      let evicted = NodeID.list(in: request.payload).filter { member?.isEvicted($0) == true }
+      answer(request, with: NodeID.bytes(of: evicted), to: asker)
     case let name where Self.memberRequests.contains(name) && member?.knows(asker) == false:
       // A client may not change keys, ban, evict or drain.
       answer(request, with: [], to: asker)

@@ -7,11 +7,15 @@ extension Mesh {
   /// for await servers in mesh.availableMembers(tagged: ["role": "orders"]) { pool.replace(with: servers) }
   /// ```
   /// A list has the members that are `Member.isAvailable`, and below `MeshConfiguration.panicThreshold` the impaired
-  /// ones too. A list also comes when the metadata of one of its members has arrived.
+  /// ones too. A list also comes when the metadata of one of its members has arrived, and when `pick(forKey:tagged:)`
+  /// names other members. Unlike a pool of `pools(tagged:)`, the list drops a member at the first sign of its failure, and
+  /// may become empty.
   ///
   /// - Parameter tags: tags that the members must have.
   public func availableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {
-    AvailableMembers(publisher: driver.publisher, tags: tags) { [driver] in driver.members(living: true) }
+    AvailableMembers(tagged: tags, by: publisher, on: driver.runtime) { [driver] in
+      PoolView(living: driver.members(living: true))
+    }
   }
 
   /// Waits until a condition on the members holds, this member stops, or the task is cancelled.
@@ -32,34 +36,27 @@ public struct AvailableMembers: AsyncSequence, Sendable {
   public typealias Element = [Member]
   public typealias Failure = Never
 
-  let publisher: EventPublisher
-  let tags: [String: String]
-  /// Whether the list also changes when a verdict is confirmed.
-  var followsDoubts = false
-  let living: @Sendable () -> [Member]
+  private let pools: MemberPools
 
-  public func makeAsyncIterator() -> Iterator {
-    Iterator(lists: self, mailbox: publisher.subscribe(followsDoubts: followsDoubts))
+  init(
+    tagged tags: [String: String], by publisher: EventPublisher, on runtime: any NodeRuntime,
+    view: @escaping @Sendable () -> PoolView
+  ) {
+    pools = MemberPools(publisher: publisher, runtime: runtime) { publisher.pools.rule.pool(tagged: tags, in: view()) }
   }
+
+  public func makeAsyncIterator() -> Iterator { Iterator(pools: pools.makeAsyncIterator()) }
 
   /// Reads the lists one by one. The subscription ends when the iterator is released.
   public struct Iterator: AsyncIteratorProtocol, Sendable {
-    fileprivate let lists: AvailableMembers
-    fileprivate let mailbox: MemberEventMailbox
-    fileprivate var last: [Member]?
+    fileprivate var pools: MemberPools.Iterator
 
     public mutating func next() async -> [Member]? {
-      while true {
-        let event = last == nil ? nil : await mailbox.nextOfService()
-        if last != nil, event == nil { return nil }
-        guard !lists.publisher.read({ $0.isStopped }) else { return nil }
-        var withNewMetadata = mailbox.skipAll()
-        if case .metadataChanged(let member) = event { withNewMetadata.insert(member.id) }
-        let list = lists.publisher.pools.panic.serving(lists.living().filter { $0.has(tags: lists.tags) })
-        if exchange(&last, with: list) != list || list.contains(where: { withNewMetadata.contains($0.id) }) {
-          return list
-        }
+      while let (pool, before, withNewMetadata) = await pools.step() {
+        let isChanged = pool.members != before?.members || pool.ownerIDs != before?.ownerIDs
+        if isChanged || pool.members.contains(where: { withNewMetadata.contains($0.id) }) { return pool.members }
       }
+      return nil
     }
   }
 }

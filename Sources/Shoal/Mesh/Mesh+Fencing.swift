@@ -51,7 +51,9 @@ extension Mesh {
     file: StaticString = #fileID, line: UInt = #line, _ body: @escaping @Sendable (FencingToken) async throws -> Void
   ) async throws {
     let failure = await untilGracefulShutdown { () -> (any Error)? in
-      do { try await self.followTerms(body, as: .once("\(file):\(line)"), backoff: nil) } catch { return error }
+      do {
+        try await self.asJob { try await self.followTerms(body, as: .once("\(file):\(line)"), backoff: nil) }
+      } catch { return error }
       return nil
     }
     do {
@@ -86,7 +88,9 @@ extension Mesh {
   ) async {
     let first = max(delay, Self.lapseInterval)
     _ = await untilGracefulShutdown {
-      try? await self.followTerms(body, as: .retried(.current), backoff: first...max(first, limit))
+      try? await self.asJob {
+ try await self.followTerms(body, as: .retried(.current), backoff: first...max(first, limit))
+ }
     }
   }
 

@@ -105,6 +105,8 @@ extension Mesh {
     facts.dead = Set(dead.map(\.name)).sorted()
     facts.links.isDeathDoubted = dead.contains { doubted.contains($0.id) }
     facts.links.isSilenceDoubted = unexplained.contains { doubted.contains($0.id) }
+    facts.links.isCutFromVoters = driver.read { $0.isCutFromVoters }
+    facts.poolFindings = rolePools.compactMap(\.finding)
     facts.massFailure.forgotten = driver.read { $0.forgottenDeadCount }
     for member in dead { if let difference = mismatches[member.id] { facts.mismatches[member.name] = difference } }
     facts.links.broken = driver.brokenLinks.compactMap { member($0) }.filter { !cutRegions.contains($0.region) }.map(

@@ -131,7 +131,7 @@ extension Mesh {
       metadata: leftBehind.merging(["vote": "\(hasVoteToHandOver)"]) { $1 })
   }
 
-  private static func waitForStop(_ events: MemberEventMailbox) async {
+  static func waitForStop(_ events: MemberEventMailbox) async {
     while let event = await events.next() {
       if case .stopped = event { return }
     }

@@ -25,7 +25,7 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + loadMetrics + checkMetrics + voterMetrics + layers.all.flatMap(\.metrics)
+    return byStatus + byDistance + loadMetrics + checkMetrics + voterMetrics + poolMetrics + layers.all.flatMap(\.metrics)
       + identityMetrics + meters.errors + [
         MeshMetric(
           "members_silent", .gauge, "Live members that are not responding to messages.",
@@ -101,6 +101,18 @@ extension Mesh {
         "voters_alive", .gauge, "Voters that are up, as this member sees them.", Double(seats.count(where: \.isPresent))
       ),
     ]
+  }
+
+  private var poolMetrics: [MeshMetric] {
+    let pools = rolePools
+    func gauges(_ name: String, _ help: String, _ value: (RolePool) -> Int) -> [MeshMetric] {
+      pools.map { MeshMetric(name, .gauge, help, labels: ["role": $0.role], Double(value($0))) }
+    }
+    return gauges("pool_members", "Members with this tag role that live, have died or are held.", \.size)
+      + gauges("pool_available", "Available members with this tag role.", \.available)
+      + gauges("pool_held", "1 while too few members with this tag role are available, so that others get calls.") {
+        $0.held ? 1 : 0
+      }
   }
 
   private var checkMetrics: [MeshMetric] {

@@ -9,7 +9,7 @@ package import ShoalCore
 
 extension Mesh {
   /// Longest wait for a member's answer. A member that is cut off or paused does not answer.
-  private static let patience = Duration.seconds(2)
+  static let patience = Duration.seconds(2)
 
   /// Facts about this member that others do not see in its record, such as the start time of its process.
   package var facts: PeerFacts {
@@ -94,17 +94,17 @@ extension Mesh {
     if let refusal = outcome.refusal { throw MeshError(.operationRefused, refusal) }
   }
 
-  func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member) async -> Answer? {
+  func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member, within limit: Duration = patience) async -> Answer? {
     guard member.release != nil, let question = try? JSONEncoder().encode(question),
-      let answer = try? await ask(Array(question), of: member.id)
+      let answer = try? await ask(Array(question), of: member.id, within: limit)
     else { return nil }
     return try? JSONDecoder().decode(Answer.self, from: Data(answer))
   }
 
-  private func ask(_ question: [UInt8], of member: NodeID) async throws(MessageError) -> [UInt8] {
+  private func ask(_ question: [UInt8], of member: NodeID, within limit: Duration = patience) async throws(MessageError) -> [UInt8] {
     let request = MessageGate.Draft(
       kind: .request, peer: member, lane: .replies, name: Message.operatorsName, payload: question)
-    return try await driver.gate.ask(request, timeout: Self.patience)
+    return try await driver.gate.ask(request, timeout: limit)
   }
 
   // MARK: Answering questions of other members
@@ -115,6 +115,8 @@ extension Mesh {
     guard let question = try? JSONDecoder().decode(PeerQuestion.self, from: Data(question)) else { return nil }
     switch question {
     case .facts: return PeerQuestion.encoded(facts)
+    case .roster: return PeerQuestion.encoded(roster)
+    case .hasJob: return PeerQuestion.encoded(publisher.read { $0.jobCount > 0 })
     case .marker(let number, let origin): return PeerQuestion.encoded(sighting(ofMarker: number, from: origin))
     case .roundTrips(let groups): return PeerQuestion.encoded(await roundTrips(to: groups))
     case .identities: return PeerQuestion.encoded(await identityObstacles())

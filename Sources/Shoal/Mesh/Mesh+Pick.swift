@@ -27,7 +27,7 @@ extension Mesh {
   /// let owner = mesh.pick(forKey: "user:7", tagged: ["role": "cache"])
   /// ```
   /// When a member comes or goes, only its own keys move. What only this process has noticed, such as a failed request,
-  /// has no effect. Give all callers the same `panicThreshold`.
+  /// has no effect; `MemberPool.owners(of:count:)` names the next members. Give all callers the same `panicThreshold`.
   ///
   /// - Returns: nil when no member matches.
   public func pick(forKey key: String, tagged tags: [String: String] = [:]) -> Member? {
@@ -37,11 +37,9 @@ extension Mesh {
     return chosen.map(driver.judged)
   }
 
-  package var panicThreshold: PanicThreshold { publisher.pools.panic }
-
   /// Returns the members with some tags that get calls now, sorted by name. Costs a pass over all members.
   package func servingMembers(tagged tags: [String: String]) -> [Member] {
-    panicThreshold.serving(members.filter { $0.has(tags: tags) })
+    poolRule.serving(members.filter { $0.has(tags: tags) })
   }
 
   /// Chooses a member with some tags. Unless it is `excluded`, this member may be chosen.
@@ -66,11 +64,8 @@ extension Mesh {
   ///
   /// - Parameter key: a key for which all callers choose alike, as by `pick(forKey:tagged:)`, in place of the rule.
   package func pickTrusted(_ rule: PickRule, forKey key: String?, tagged tags: [String: String]) -> Member? {
-    let members = trustedMembers.filter { $0.has(tags: tags) }
-    guard let key else { return pick(rule, from: panicThreshold.serving(members)) }
-    var candidates = LoadBalancingCandidates(
-      panicThreshold.serving(members.map { $0.with(isResponsive: true) }), hashesNames: true)
-    return candidates.choose(by: .hash(key), with: dice)
+    let pool = poolRule.pool(tagged: tags, in: PoolView(living: trustedMembers))
+    return key.map(pool.owner) ?? pick(rule, from: pool.members)
   }
 
   private var dice: LoadBalancingCandidates.Dice { outlet.dice { [driver] in driver.read { $0.proximity } } }

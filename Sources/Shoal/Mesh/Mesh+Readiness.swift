@@ -2,6 +2,11 @@ public import ShoalCore
 
 /// What a member tells load balancers and deploy tools: whether it takes work, and whether a member may be restarted.
 extension Mesh {
+  /// Whether this process should get work, for a readiness route. It is false before the join, and while this member is
+  /// drained, is leaving, or has not passed its first check. A failing check makes it false too, unless too few of the
+  /// members with its tag `role` are healthy. The agent's `/ready` says the same.
+  public var isReady: Bool { unreadiness == nil }
+
   /// Why this process should get no work; nil while it is a member that is not drained, and does not leave. An impaired
   /// member gets work only if too few of the members with its tag `role` are healthy.
   package var unreadiness: String? {
@@ -11,13 +16,14 @@ extension Mesh {
     let peers = members.filter { $0.record.condition.hasCheck == hasCheck && $0.tags["role"] == role }
     // One failing check says nothing about a shared dependency.
     let isAlone = peers.count == 1 && (me.impairments.contains(.service) || members.count > 1)
-    guard isAlone || !panicThreshold.serving(peers).contains(where: { $0.id == me.id }) else { return nil }
+    guard isAlone || !poolRule.serving(peers).contains(where: { $0.id == me.id }) else { return nil }
     return "the node is impaired: \(me.impairments.names.joined(separator: ", "))"
   }
 
   /// Why this process takes no part in its cluster's work, whatever its health; nil while it does.
   package var absence: String? {
     if phase != .admitted { return "the node is \(phase)" }
+    if driver.tokens.isLeaving { return "the node is leaving" }
     if driver.read({ $0.isOutnumbered }) { return "most of the node's seeds belong to another cluster" }
     return myself.isDrained ? "the node is draining" : nil
   }
@@ -33,10 +39,35 @@ extension Mesh {
   /// Returns why a member should not be restarted now, in a sentence; nil if that is safe. `shoal safe NAME` says the
   /// same.
   ///
-  /// It covers the quorum, replicas, broken links and this member's plug-ins, and asks the member whether it would
-  /// start again.
+  /// It covers the quorum, replicas, broken links, the last healthy member of a `role` and this member's plug-ins, and
+  /// asks the member whether it would start again.
   public func restartRisk(of member: Member) async -> String? {
-    if let risk = RestartRisks(in: self).risk(of: member.name) { return risk }
+    if let risk = await RestartRisks(in: self).risk(of: member.name) { return risk }
     return member.id == id ? nil : await facts(of: member)?.startFailure.map(RestartRisks.wouldNotStart)
+  }
+
+  /// A hash of who the living members are, and of what they say about their state. Unlike `fingerprint`, it does not change
+  /// with tags and metadata.
+  var roster: UInt64 {
+    members.reduce(0) { sum, member in
+      let state = [UInt64(member.record.flags.rawValue), UInt64(member.impairments.rawValue)]
+      let words = [member.id.low, member.record.condition.hasBlankVote ? 1 : 0] + state
+      return sum &+ words.reduce(member.id.high, StableHash.combine)
+    }
+  }
+
+  /// Whether other members agree with this one on who is there. Members that keep changing their tags never have equal
+  /// fingerprints for long, so up to four of them are asked, for half a second at most.
+  package func agreesWithPeers() async -> Bool {
+    guard !isConverged else { return true }
+    let (others, own) = (members.filter { $0.id != id }, roster)
+    guard phase == .admitted, !isIsolated, !others.contains(where: \.isSilent) else { return false }
+    var generator = driver.runtime.generator
+    let asked = others.filter { !$0.record.predatesPools }.shuffled(using: &generator).prefix(4)
+    guard asked.count == min(others.count, 4) else { return false }
+    return await withTaskGroup(of: Bool.self) { group in
+      for peer in asked { group.addTask { await self.ask(.roster, of: peer, within: .milliseconds(500)) == own } }
+      return await group.reduce(true) { $0 && $1 }
+    }
   }
 }

@@ -8,6 +8,7 @@ import ShoalCore
 /// try await ServiceGroup(services: [mesh, server], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger).run()
 /// ```
 /// A group shuts its services down in reverse order. So list the mesh first: it leaves after the services that use it.
+/// If peers call a server of this process directly, list `leaveAnnouncement(notice:)` last.
 extension Mesh: Service {
   /// Runs until this member is out of the mesh. Graceful shutdown makes it leave as `leave()` does. Cancellation does
   /// the same, with one second for unfinished work. When this method returns or throws, every socket, timer and task of

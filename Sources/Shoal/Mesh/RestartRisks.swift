@@ -7,14 +7,17 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   /// Reasons why single members should not be restarted, by the members' names.
   package var members: [String: String] = [:]
 
-  package init(in mesh: Mesh) {
-    all = mesh.phase == .admitted ? Self.commonRisk(in: mesh) : "this agent is \(mesh.phase)"
+  package init(in mesh: Mesh) async {
+    all = mesh.phase == .admitted ? await Self.commonRisk(in: mesh) : "this agent is \(mesh.phase)"
     let living = mesh.members
     let ends = living.filter(\.hasBrokenLink).map(\.name)
     for member in ends.count >= 2 ? living : [] {
       let others = ends.filter { $0 != member.name }
       guard others.count >= 2 else { continue }
       members[member.name] = "it may be relaying around broken links of \(others.prefix(5).joined(separator: ", "))"
+    }
+    for pool in mesh.rolePools {
+      if let name = pool.lastGood { members[name] = pool.restartRisk }
     }
     for (id, risk) in mesh.restartRisks {
       if let member = mesh.member(id), member.status.isLiving { members[member.name] = risk }
@@ -45,8 +48,8 @@ package struct RestartRisks: Codable, Sendable, Hashable {
   }
 
   /// Why no member should be restarted; nil when there is no common reason.
-  package static func commonRisk(in mesh: Mesh) -> String? {
-    if !mesh.isConverged { return "membership has not converged" }
+  package static func commonRisk(in mesh: Mesh) async -> String? {
+    guard await mesh.agreesWithPeers() else { return "membership has not converged" }
     let needsCoordinator = mesh.driver.read { $0.hasQuorum } || mesh.members.contains { $0.isEligible }
     return needsCoordinator && mesh.coordinator == nil ? "no coordinator" : nil
   }

@@ -18,6 +18,8 @@ package import ShoalCore
 /// operator ── GET /v1/identities ────▶ member ── identities ▶ each other member
 /// operator ── GET /v1/health, /safe ─▶ member ── partitions ▶ a member with placement, when the first has none
 /// operator ── GET /v1/incident ──────▶ member ── observations ▶ each other member
+/// operator ── GET /safe ─────────────▶ member ── roster ─▶ some members, while fingerprints differ
+/// a member with a job for the coordinator ──── hasJob ───▶ the coordinator
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
 package enum PeerQuestion: Codable {
@@ -33,6 +35,8 @@ package enum PeerQuestion: Codable {
   case identities
   case partitions
   case observations(seconds: Double)
+  case roster
+  case hasJob
 }
 
 /// The outcome of an operation that an operator has requested, and that another member was to carry out.

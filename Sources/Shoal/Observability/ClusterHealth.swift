@@ -67,7 +67,7 @@ public struct ClusterHealth: Sendable, Hashable {
         facts.application.findings(at: facts.name) + facts.regions.findings
         + facts.voterFindings + [facts.coordinatorFinding].compactMap(\.self)
         + facts.layers.regionFindings + facts.regions.tagFindings + facts.layers.findings + facts.memberFindings
-      all += [facts.rulesFinding].compactMap(\.self)
+      all += facts.poolFindings + [facts.rulesFinding].compactMap(\.self)
     }
     all += [facts.foreignFinding].compactMap(\.self)
     all = facts.identities.causes + all + facts.identities.warnings

@@ -22,6 +22,11 @@ package struct ClusterHealthInputs: Sendable {
     package var isDeathDoubted = false
     /// Whether no other member has confirmed that one of the silent members is silent.
     package var isSilenceDoubted = false
+    /// Whether only a voter could confirm a failure, because this member reaches none.
+    package var isCutFromVoters = false
+
+    /// Who would have to confirm a doubted failure.
+    fileprivate var witness: String { isCutFromVoters ? "voter" : "other member" }
   }
 
   /// What the layers of the member have reported.
@@ -70,6 +75,8 @@ package struct ClusterHealthInputs: Sendable {
   var regions = RegionHealthInputs()
   var application = ApplicationHealthInputs()
   var impairments = ImpairmentHealthInputs()
+  /// Findings about the pools of roles that have no healthy member.
+  var poolFindings: [ClusterHealth.Finding] = []
   package var quorum: VoterCount?
   /// The number of servers that must have joined before any of them votes, those that have, and the founder if it is
   /// dead; nil once there are voters.
@@ -167,7 +174,7 @@ package struct ClusterHealthInputs: Sendable {
     if let firstElectionFinding { return [firstElectionFinding] }
     let doubt =
       links.isDeathDoubted || links.isSilenceDoubted
-      ? "But first check the network of \(name): no other member confirms this, so its list is doubtful." : nil
+      ? "But first check the network of \(name): no \(links.witness) confirms this, so its list is doubtful." : nil
     return quorum?.findings(hasStores: layers.storeMargin != nil, doubt: doubt) ?? []
   }
 
@@ -216,7 +223,7 @@ package struct ClusterHealthInputs: Sendable {
         Finding(
           level: .degraded, cause: "\(Self.list(silent)) \(silent.count == 1 ? "is" : "are") not responding.",
           effect: "Calls to \(silent.count == 1 ? "it" : "them") are delayed."
-            + (links.isSilenceDoubted ? " No other member confirms this, so the member list is doubtful." : ""),
+            + (links.isSilenceDoubted ? " No \(links.witness) confirms this, so the member list is doubtful." : ""),
           remedy: "Run \"shoal why \(silent[0])\"."))
     }
     if !links.broken.isEmpty || !links.brokenEnds.isEmpty { findings.append(linkFinding) }
@@ -236,7 +243,7 @@ package struct ClusterHealthInputs: Sendable {
       findings.append(
         Finding(
           level: .degraded,
-          cause: "\(Self.list(dead, further: massFailure.forgotten)) died, but no other member confirms this.",
+          cause: "\(Self.list(dead, further: massFailure.forgotten)) died, but no \(links.witness) confirms this.",
           effect: "The member list is doubtful: a firewall or a broken link at \(name) looks the same.",
           remedy: "Run \"shoal status\" on \(dead[0]). If it runs, check the network between the two. "
             + "Otherwise restart it."))

@@ -2,7 +2,7 @@ package import ShoalCore
 import Synchronization
 
 /// The candidates of `pick` for each set of tags that a caller has asked for. Changes of members are applied one by
-/// one, so that the cost of a pick does not grow with the cluster.
+/// one, so that the cost of a pick does not grow with the cluster. The result is that of `PoolRule.serving`.
 package final class CandidatePools: Sendable {
   /// The members that a caller asks for.
   struct Query: Hashable {
@@ -26,16 +26,16 @@ package final class CandidatePools: Sendable {
     private var isInPanic = false
 
     /// - Parameter living: sorted by name and NodeID.
-    init(_ query: Query, among living: [Member], panic: PanicThreshold) {
+    init(_ query: Query, among living: [Member], rule: PoolRule) {
       (self.query, candidates) = (query, LoadBalancingCandidates([]))
       let members = living.filter { count($0) }
-      isInPanic = isOutdated(by: panic)
+      isInPanic = isOutdated(by: rule)
       candidates = LoadBalancingCandidates(members.filter(isCandidate), hashesNames: query.isConsistent)
     }
 
     /// Whether the share of healthy members has crossed the threshold since the pool was built.
-    func isOutdated(by panic: PanicThreshold) -> Bool {
-      isInPanic != panic.isReached(healthy: reachable.count - impaired.count, of: reachable.count)
+    func isOutdated(by rule: PoolRule) -> Bool {
+      isInPanic != rule.isShort(available: reachable.count - impaired.count, of: reachable.count)
     }
 
     mutating func follow(_ member: Member) {
@@ -49,9 +49,10 @@ package final class CandidatePools: Sendable {
       let member = query.isConsistent ? member.with(isResponsive: true) : member
       reachable.remove(member.id)
       impaired.remove(member.id)
-      guard member.isReachable, member.has(tags: query.tags) else { return false }
+      let standing = member.standing
+      guard standing == .available || standing == .impaired, member.has(tags: query.tags) else { return false }
       reachable.insert(member.id)
-      if !member.isAvailable { impaired.insert(member.id) }
+      if standing == .impaired { impaired.insert(member.id) }
       return true
     }
 
@@ -70,12 +71,9 @@ package final class CandidatePools: Sendable {
   /// the event loop does not wait while a pool is built.
   private let changes = Mutex<[Member]?>(nil)
 
-  let panic: PanicThreshold
+  let rule: PoolRule
 
-  package init(panic: PanicThreshold = PanicThreshold(share: 0)) { self.panic = panic }
-
-  /// Whether a caller has picked a member since the pools were last dropped.
-  var isInUse: Bool { changes.withLock { $0 != nil } }
+  package init(rule: PoolRule = PoolRule()) { self.rule = rule }
 
   package func follow(_ events: [MeshEvent]) {
     changes.withLock { changes in
@@ -100,8 +98,8 @@ package final class CandidatePools: Sendable {
       update(&pools)
       if pools.count >= Self.poolLimit, pools[query] == nil { pools = [:] }
       // The pool is taken out of the dictionary while it changes. Otherwise it would be copied.
-      var pool = pools.removeValue(forKey: query) ?? Pool(query, among: living(), panic: panic)
-      if pool.isOutdated(by: panic) { pool = Pool(query, among: living(), panic: panic) }
+      var pool = pools.removeValue(forKey: query) ?? Pool(query, among: living(), rule: self.rule)
+      if pool.isOutdated(by: self.rule) { pool = Pool(query, among: living(), rule: self.rule) }
       defer { pools[query] = pool }
       for id in exchange(&pool.failed, with: failed).symmetricDifference(failed).sorted() {
         if let member = member(id) ?? pool.avoided[id] { pool.follow(member) }

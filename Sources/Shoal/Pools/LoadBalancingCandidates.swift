@@ -140,10 +140,8 @@ struct LoadBalancingCandidates {
 
   /// Rendezvous hashing (Thaler and Ravishankar 1998) among the members that follow the hash on the ring.
   private mutating func owner(of hash: UInt64) -> Member {
-    let points = ring ?? members.map(point(of:)).sorted { $0.position < $1.position }
-    ring = points
-    let start = StableHash.finalize(hash)
-    var place = points.firstPlace { $0.position >= start }
+    let (points, start) = locate(onRing: hash)
+    var place = start
     var best: (place: Int, score: UInt64) = (0, 0)
     for _ in 0..<min(Self.hashWindow, points.count) {
       if place == points.count { place = 0 }
@@ -152,6 +150,27 @@ struct LoadBalancingCandidates {
       place += 1
     }
     return points[best.place].member
+  }
+
+  /// Returns the owner of a hash, and then its successors: the other members of the window by their scores, and the rest
+  /// in the order of the ring.
+  mutating func ranking(of hash: UInt64, count: Int) -> [Member] {
+    guard !members.isEmpty else { return [] }
+    guard count > 1 else { return [owner(of: hash)] }
+    let (points, start) = locate(onRing: hash)
+    func point(_ step: Int) -> Point { points[(start + step) % points.count] }
+    let scores = (0..<min(Self.hashWindow, points.count)).map { StableHash.combine(hash, point($0).position) }
+    let window = scores.indices.sorted { (scores[$0], $0) > (scores[$1], $1) }
+    let rest = window.count..<max(window.count, min(count, points.count))
+    return (window.prefix(count) + rest).map { point($0).member }
+  }
+
+  /// Returns the ring, and the place of the first member that follows a hash on it.
+  private mutating func locate(onRing hash: UInt64) -> (points: [Point], start: Int) {
+    let points = ring ?? members.map(point(of:)).sorted { $0.position < $1.position }
+    ring = points
+    let position = StableHash.finalize(hash)
+    return (points, points.firstPlace { $0.position >= position })
   }
 }
 

@@ -228,7 +228,7 @@ extension Store {
     guard let member = stores?.member, let version = try? await claim(due, for: pause, due.version),
       let offer = try? serializer.encode(DueOffer(key: due.key, version: version))
     else { return }
-    let others = member.publisher.pools.panic.serving(
+    let others = member.publisher.pools.rule.serving(
       member.members(living: true).filter { $0.id != member.identity.id })
     var generator = bytes.runtime.generator
     for other in others.shuffled(using: &generator).prefix(DueOffer.count) {

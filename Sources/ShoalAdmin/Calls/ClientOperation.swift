@@ -4,6 +4,7 @@
 /// The raw value of an operation is the name of its call in `shoal.proto`, if it has one.
 package enum ClientOperation: String, Sendable, CaseIterable {
   case listMembers = "ListMembers", watchEvents = "WatchEvents", findKey = "FindKey"
+  case getPool = "GetPool", watchPool = "WatchPool"
   case send = "Send", ask = "Ask", broadcast = "Broadcast", publish = "Publish"
   case receive = "Receive", answer = "Answer", subscribe = "Subscribe"
   case getEntry = "GetEntry", setEntry = "SetEntry", removeEntry = "RemoveEntry"
@@ -31,9 +32,9 @@ package enum ClientOperation: String, Sendable, CaseIterable {
   /// for load: those that end a wait or keep a lease, those of operators, and streams, which have limits of their own.
   package var rule: (role: AccessRole, budget: APIConcurrencyLimits.Kind?) {
     switch self {
-    case .listMembers, .watchEvents, .inspect: (.read, nil)
+    case .listMembers, .watchEvents, .getPool, .inspect: (.read, nil)
     case .findKey: (.read, .ordinary)
-    case .awaitChange: (.read, .watching)
+    case .awaitChange, .watchPool: (.read, .watching)
     case .send, .broadcast, .publish: (.operate, .ordinary)
     case .getEntry, .setEntry, .removeEntry, .listEntries, .takeLimit, .planJob, .forgetJob: (.operate, .ordinary)
     case .appendToTopic, .readTopic, .setRetention, .getTopic, .deleteTopic, .deleteConsumer: (.operate, .ordinary)

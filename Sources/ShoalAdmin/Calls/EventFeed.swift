@@ -139,7 +139,7 @@ package final class EventFeed: Sendable {
         report.isolated = mesh.isIsolated
         report.doubtful = mesh.isViewDoubtful ? true : nil
         report.coordinator = mesh.coordinator.map { TermReport($0) }
-        report.judge(mesh)
+        await report.judge(mesh)
         report.packetsPerSecond = (now.sent.packets - before.sent.packets) / seconds
         report.bytesPerSecond = (now.sent.bytes - before.sent.bytes) / seconds
         before = now

@@ -45,6 +45,17 @@ package struct AdminClient: Sendable {
     return report.error
   }
 
+  /// Fetches the pool of the members with some tags.
+  package func pool(tagged tags: [(key: String, value: String)]) async throws(AdminError) -> PoolReport {
+    let query = tags.map { "tag=\(Self.encoded("\($0.key)=\($0.value)"))" }.joined(separator: "&")
+    do { return try await ask("GET", "/v1/pool" + (query.isEmpty ? "" : "?\(query)"), for: PoolReport.self) } catch {
+      guard error.code == .unknownMember else { throw error }
+      throw AdminError(
+        .refused,
+        "The agent at \(address) runs a release before 0.7, and has no pools. Upgrade it, or use --available --trusted.")
+    }
+  }
+
   /// Fetches all members. In pages, so that no answer of a large cluster takes too long.
   package func members(trusted: Bool = false) async throws(AdminError) -> MembersReport {
     let path = "/v1/members?pageSize=\(Self.membersPerPage)\(trusted ? "&trusted=true" : "")"

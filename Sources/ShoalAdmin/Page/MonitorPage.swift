@@ -18,6 +18,7 @@ enum MonitorPage {
     "timeline": PackageResources.timeline_js,
     "verdict": PackageResources.verdict_js,
     "attention": PackageResources.attention_js,
+    "pools": PackageResources.pools_js,
     "facts": PackageResources.facts_js,
     "regions": PackageResources.regions_js,
     "members": PackageResources.members_js,

@@ -64,12 +64,16 @@ const dismissed = new Set(JSON.parse(sessionStorage.getItem('dismissed') ?? '[]'
 const dismissal = ({ process }) => `${process.member.id} ${process.standing}`;
 
 // Returns the members in trouble, the worst first, with one list for each card. A card shows a single member, or
-// all members of a region that cannot be reached, or of a zone whose network has probably failed.
+// all members of a region that cannot be reached, of a zone whose network has probably failed, or of a pool with
+// health checks. The list of a pool has the property `pool`.
 function troubles() {
   const all = [...entries.values()].filter(entry =>
     urgency.includes(entry.process.standing) && !dismissed.has(dismissal(entry)));
   const rank = ([{ process }]) => urgency.indexOf(process.standing);
-  return [...groupBy(all, entry => cutOf(entry) ?? entry.lostZone ?? entry).values()].sort((first, second) =>
+  all.sort((first, second) => rank([first]) - rank([second]));
+  const groups = groupBy(all, entry => cutOf(entry) ?? entry.lostZone ?? checkedPoolOf(entry) ?? entry);
+  for (const pool of allPools()) if (groups.has(pool)) groups.get(pool).pool = pool;
+  return [...groups.values()].sort((first, second) =>
     rank(first) - rank(second) || second[0].process.since - first[0].process.since);
 }
 
@@ -80,6 +84,7 @@ function drawAttention() {
   if (changed.size) findLostZones();
   const cards = troubles(), number = cards.flat().length;
   arrange($('cards'), cards.slice(0, showsAllCards ? Infinity : cardLimit).map(drawCard));
+  drawPools(cards);
   $('more-cards').hidden = cards.length <= cardLimit;
   setText($('more-cards'), showsAllCards ? 'Show fewer' : `Show ${cards.length - cardLimit} more`);
   setText($('attention-title'), number ? `Needs attention: ${number}` : 'Nothing needs attention');
@@ -94,10 +99,12 @@ $('more-cards').onclick = () => {
 };
 
 function drawCard(members) {
+  if (members.pool) return drawPoolCard(members.pool, members);
   const [entry] = members, { process, lostZone } = entry;
   const card = entry.card ??= make('article');
   setClass(card, `card ${process.standing}`);
-  const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), cutOf(entry), role];
+  const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), cutOf(entry), role,
+    noteOf(entry)];
   renew(card, data, () => makeCard(members));
   return card;
 }
@@ -107,18 +114,23 @@ function makeCard(members) {
   const [cause, advice] = cut ? [visible(cut.slice(0, -1)), 'Check the network between the regions.']
     : diagnose(process, lostZone);
   const place = cut ? `region ${visible(process.member.tags.region ?? '')}` : `zone ${visible(lostZone ?? '')}`;
-  const dismiss = make('button', { className: 'plain dismiss', ariaLabel: `Dismiss ${visible(entry.name)}` }, '✕');
-  dismiss.onclick = () => dismissAll(members);
+  const dismiss = dismissButton(entry.name, members);
   return [
     make('div', { className: 'top' }, make('h3', {}, make('span', { className: 'sign' }, signs[process.standing]),
       isOne ? nameButton(entry.name) : `${members.length} members of ${place}`), dismiss),
     make('p', { className: 'cause' }, process.standing, ...(process.since ? [' for ', age(process.since)] : []),
       `: ${cause}`),
-    make('p', { className: 'why' }, ...(isOne ? [visible(process.why ?? '')]
+    make('p', { className: 'why' }, ...(isOne ? [visible(noteOf(entry) || (process.why ?? ''))]
       : members.flatMap(({ name }) => [nameButton(name), ' ']))),
     make('p', {}, advice),
     ...(isOne ? [make('div', { className: 'buttons' }, offerForCard(entry))] : []),
   ];
+}
+
+function dismissButton(title, members) {
+  const button = make('button', { className: 'plain dismiss', ariaLabel: `Dismiss ${visible(title)}` }, '✕');
+  button.onclick = () => dismissAll(members);
+  return button;
 }
 
 function dismissAll(members) {

@@ -76,9 +76,10 @@ package struct EventReport: Codable, Sendable, Hashable {
 
 extension EventReport {
   /// Adds the health of the cluster, and the risk of restarting each member.
-  mutating func judge(_ mesh: Mesh) {
-    health = HealthReport(mesh.health)
-    (node, cluster, risks) = (mesh.myself.name, mesh.clusterID, RestartRisks(in: mesh))
+  mutating func judge(_ mesh: Mesh) async {
+    risks = await RestartRisks(in: mesh)
+    health = HealthReport(mesh.health, pools: mesh.rolePools)
+    (node, cluster) = (mesh.myself.name, mesh.clusterID)
     let seats = mesh.seats.map { VoterReport(name: $0.name, present: $0.isPresent) }
     if !seats.isEmpty { self.seats = seats }
     guard let keys = mesh.placement.keyFacts else { return }

@@ -59,16 +59,17 @@ package struct MembersReport: Codable, Sendable, Hashable {
   private static let usualPageSize = 1_000
 
   package init(_ mesh: Mesh, selecting selection: MemberSelection = MemberSelection()) {
-    let (members, isInPanic) = selection.apply(to: selection.known(at: mesh), panic: mesh.panicThreshold)
+    let (members, isInPanic) = selection.apply(to: selection.known(at: mesh), by: mesh.poolRule)
     self.init(mesh, listing: members)
     (version, panic) = (
-      Self.version(of: members, isDoubtful: doubtful == true && !selection.isTrusted), isInPanic ? true : nil
+      Self.version(of: members, marks: doubtful == true && !selection.isTrusted ? 1 : 0), isInPanic ? true : nil
     )
   }
 
-  private static func version(of members: [Member], isDoubtful: Bool) -> String {
+  /// - Parameter marks: a number for what else the answer says.
+  static func version(of members: [Member], marks: UInt64) -> String {
     Hexadecimal.digits(
-      members.reduce(isDoubtful ? 1 : 0) { hash, member in
+      members.reduce(marks) { hash, member in
         let tags = member.tags.sorted { $0.key < $1.key }.map {
           "\($0.key.debugDescription)=\($0.value.debugDescription)"
         }
@@ -121,7 +122,7 @@ package struct MembersReport: Codable, Sendable, Hashable {
     converged = mesh.isConverged
     isolated = mesh.isIsolated
     doubtful = mesh.isViewDoubtful ? true : nil
-    panicThreshold = mesh.panicThreshold.share == 0 ? nil : mesh.panicThreshold.share
+    panicThreshold = mesh.poolRule.panicThreshold == 0 ? nil : mesh.poolRule.panicThreshold
     members = listed.map { MemberReport($0, myself: myself) }
   }
 }

@@ -39,9 +39,9 @@ package struct MemberSelection: Sendable {
   }
 
   /// Returns the members that pass, and whether impaired ones among those with the tags get calls.
-  package func apply(to members: [Member], panic: PanicThreshold) -> (members: [Member], isInPanic: Bool) {
+  package func apply(to members: [Member], by rule: PoolRule) -> (members: [Member], isInPanic: Bool) {
     let tagged = members.filter { member in tags.allSatisfy { member.tags[$0.key] == $0.value } }
-    let serving = isAvailable == nil ? [] : panic.serving(tagged)
+    let serving = isAvailable == nil ? [] : rule.serving(tagged)
     let ids = Set(serving.map(\.id))
     let passed = tagged.filter { member in
       (statuses.isEmpty || statuses.contains(member.status))

@@ -71,6 +71,7 @@ enum AdminRoutes {
     BackupRoutes(mesh: mesh).add(to: router)
     RecoveryRoutes(mesh: mesh).add(to: router)
     PickMemberRoute(mesh: mesh).add(to: router)
+    PoolRoute(mesh: mesh).add(to: router)
     PlacementRoutes(calls: calls).add(to: router)
     StoreRoutes(calls: calls).add(to: router)
     LockRoutes(locks: calls.locks).add(to: router)

@@ -23,13 +23,13 @@ package enum MonitoringRoutes {
     router.get("metrics") { _, _ in metrics(of: mesh, tls: tls) }
     router.get("v1/health") { request, _ in
       try QueryParameters(of: request)
-      return try AdminRoutes.answer(HealthReport(await mesh.askedHealth()))
+      return try AdminRoutes.answer(HealthReport(await mesh.askedHealth(), pools: mesh.rolePools))
     }
     router.get("live") { _, _ in try answer(await mesh.deadness()) }
     router.get("ready") { _, _ in try answer(mesh.unreadiness) }
     router.get("safe") { request, _ in
       guard let name = try QueryParameters(of: request, texts: ["member"]).text("member") else {
-        if let risk = risk(in: mesh) { return try answer(risk) }
+        if let risk = await risk(in: mesh) { return try answer(risk) }
         switch await mesh.askForPartitions() {
         case .told(let keys) where keys.isAtRisk: return try answer(PartitionFacts.risk)
         case .unanswered:
@@ -59,7 +59,7 @@ package enum MonitoringRoutes {
   }
 
   /// Why the next member should not be restarted yet; nil when a restart is safe.
-  private static func risk(in mesh: Mesh) -> String? {
+  private static func risk(in mesh: Mesh) async -> String? {
     // A failing service beside an agent must not hold up the restart that mends it.
     let isHindered =
       !mesh.myself.impairments.isDisjoint(with: .ofMachine) || !mesh.myself.record.condition.checksOtherProcess
@@ -77,7 +77,8 @@ package enum MonitoringRoutes {
       return "only \(voters.present) of \(voters.size) voters are present, so \(effect); missing: \(missing)"
     }
     if let name = RestartRisks.lastCandidate(in: mesh) { return RestartRisks.lastCandidateRisk(name) }
-    return mesh.rolloutRisk ?? RestartRisks.commonRisk(in: mesh)
+    if let risk = mesh.rolloutRisk { return risk }
+    return await RestartRisks.commonRisk(in: mesh)
   }
 }
 #endif

@@ -11,16 +11,21 @@ struct PickMemberRoute: Sendable {
 
   func add(to router: Router<BasicRequestContext>) {
     router.get("v1/pick") { request, _ in
-      let query = try QueryParameters(of: request, flags: ["trusted"], texts: ["rule", "key"], lists: ["tag"])
+      let query = try QueryParameters(of: request, flags: ["trusted", "pool"], texts: ["rule", "key"], lists: ["tag"])
       let key = query.text("rule") == "consistent" ? query.text("key") : nil
       let (rule, tags) = (key == nil ? try Self.rule(in: query) : .weighted, try query.pairs("tag"))
       try mesh.requireJoined()
       let required = Dictionary(tags.map { ($0.key, $0.value) }) { $1 }
       let isDoubtful = mesh.isViewDoubtful
-      let chosen =
-        isDoubtful && query.text("trusted") == "true"
-        ? mesh.pickTrusted(rule, forKey: key, tagged: required)
-        : key.map { mesh.pick(forKey: $0, tagged: required) } ?? mesh.pick(rule, tagged: required, excluding: nil)
+      let pool = query.flag("pool") ? mesh.pool(tagged: required) : nil
+      let chosen: Member?
+      if let pool {
+        chosen = key.map(pool.owner) ?? mesh.pick(rule, from: pool.members)
+      } else if isDoubtful, query.flag("trusted") {
+        chosen = mesh.pickTrusted(rule, forKey: key, tagged: required)
+      } else {
+        chosen = key.map { mesh.pick(forKey: $0, tagged: required) } ?? mesh.pick(rule, tagged: required, excluding: nil)
+      }
       guard tags.allSatisfy({ required[$0.key] == $0.value }), let member = chosen else {
         let wanted = tags.map { "\($0.key)=\($0.value)" }.joined(separator: " and ")
         let doubt = isDoubtful ? " The member list is doubtful: no other member confirms its failures." : ""
@@ -30,6 +35,7 @@ struct PickMemberRoute: Sendable {
       let headers = [
         ("Shoal-Member", member.name), ("Shoal-Address", "\(member.endpoint)"),
         ("Shoal-Service", member.tags["service"]), ("Shoal-Doubtful", isDoubtful ? "true" : nil),
+        ("Shoal-Held", pool?.isHeld == true ? "true" : nil),
       ]
       for (name, value) in headers { if let name = HTTPField.Name(name) { response.headers[name] = value } }
       return response

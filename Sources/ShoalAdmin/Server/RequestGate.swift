@@ -135,6 +135,7 @@ extension ClientOperation {
   ///   - route: the route that serves the request, as in `/v1/members/{name}`. One route may have many paths.
   ///   - parameters: the names of the request's query parameters.
   package init(method: String, route: String, parameters: [String] = []) {
+    var waits: Bool { parameters.contains { $0.percentDecoded == "wait" } }
     self =
       switch (method == "HEAD" ? "GET" : method, route) {
       case ("GET", "/v1/stores/{store}/entries"): .listEntries
@@ -168,7 +169,7 @@ extension ClientOperation {
         ("POST", "/v1/members/{name}/drain"), ("POST", "/v1/members/{name}/undrain"), ("POST", "/v1/log"):
         .maintain
       case ("GET", "/v1/placement/{key}"): .findKey
-      case ("GET", "/v1/members") where parameters.contains { $0.percentDecoded == "wait" }: .awaitChange
+      case ("GET", "/v1/members") where waits, ("GET", "/v1/pool") where waits: .awaitChange
       // A query may be percent-encoded, so any parameter counts as a wait.
       case ("GET", "/v1/placement") where !parameters.isEmpty: .awaitChange
       case ("GET", _) where route.hasPrefix("/v1/stores/"): .getEntry

@@ -28,7 +28,7 @@ struct MemberFilter: ParsableArguments {
   @Flag(help: "Only members that get calls: the healthy ones that are not drained, or all if too few are healthy.")
   var available = false
 
-  @Flag(help: "Keep the last trusted list: ignore failures that no other member confirms. For load balancers.")
+  @Flag(help: "Keep the last trusted list: ignore failures that no other member confirms.")
   var trusted = false
 
   /// Returns the members that match.
@@ -41,7 +41,7 @@ struct MemberFilter: ParsableArguments {
       statuses: statuses.isEmpty && !includesDeparted ? [.alive, .suspect] : statuses,
       isAvailable: available ? true : nil)
     let (members, isInPanic) = selection.apply(
-      to: report.members.map(\.member), panic: PanicThreshold(share: report.panicThreshold ?? 0))
+      to: report.members.map(\.member), by: PoolRule(panicThreshold: report.panicThreshold ?? 0))
     let ids = Set(members.map(\.id))
     return (report.members.filter { ids.contains($0.id) }, isInPanic)
   }

@@ -57,7 +57,7 @@ struct MembersCommand: AsyncParsableCommand {
     if isInPanic { try StandardOutput.say("panic: too few members are healthy, so impaired ones get calls too") }
     if report.doubtful == true {
       try StandardOutput.say(
-        "doubtful: no other member confirms the failures that this agent sees; "
+        "doubtful: no other member confirms the failures that this agent sees, or it reaches no voter; "
           + (filter.trusted ? "this list ignores them" : "check its network"))
     }
     if report.isolated {

@@ -1,5 +1,6 @@
 #if Tools
 import ArgumentParser
+import Shoal
 import ShoalAdmin
 import ShoalOptions
 
@@ -9,7 +10,8 @@ struct SafeCommand: AsyncParsableCommand {
     abstract: "Check whether a member can be restarted safely now.",
     discussion: """
       A restart is safe if it does not break the quorum, other live members have complete replicas of all the \
-      member's keys, and the member knows of no reason why it would not start again. With --wait, the command \
+      member's keys, it is not the last healthy member of its tag role, and it knows of no reason why it would not \
+      start again. With --wait, the command \
       returns once that has been true for five seconds. Without a name, it checks whether any single member can be \
       restarted. Exits with status 1 if the restart is not safe.
 
@@ -49,6 +51,7 @@ struct SafeCommand: AsyncParsableCommand {
       safeSince = risk == nil ? safeSince ?? now : nil
       if let safeSince, !wait || now >= safeSince + Self.settledTime {
         try StandardOutput.say("\(member ?? "Any one member") may be restarted.")
+        if member == nil { await warnOfLastGoodMembers(by: client) }
         return await warnWithoutQuorum(by: client)
       }
       guard wait, isEarly(start) else {
@@ -56,6 +59,13 @@ struct SafeCommand: AsyncParsableCommand {
         throw CommandFailure("\(sentence): \(risk ?? "it has been safe for less than five seconds").", status: .failure)
       }
       try await Task.sleep(for: .milliseconds(500))
+    }
+  }
+
+  /// The check without a name ignores services, because it is also the probe of a rollout that may mend them.
+  private func warnOfLastGoodMembers(by client: AdminClient) async {
+    for pool in (try? await client.health())?.pools ?? [] {
+      if let name = pool.lastGood { StandardError.say("But do not restart \(name): \(pool.restartRisk).") }
     }
   }
 

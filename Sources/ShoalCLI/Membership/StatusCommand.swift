@@ -1,5 +1,6 @@
 #if Tools
 import ArgumentParser
+import Shoal
 import ShoalAdmin
 
 struct StatusCommand: AsyncParsableCommand {
@@ -7,8 +8,8 @@ struct StatusCommand: AsyncParsableCommand {
     commandName: "status",
     abstract: "Show whether the cluster is healthy, and what to do if it is not.",
     discussion: """
-      Lists the agent's findings, worst first, each with its cause, its effect on users and the next step. Exits with \
-      status 0 if the cluster is healthy, and with 1 otherwise.
+      Lists the agent's findings, worst first, each with its cause, its effect on users and the next step. Then a line \
+      for each value of the tag role says how many of its members are available. Exits with status 0 if the cluster is healthy, and with 1 otherwise.
 
         shoal status
       """)
@@ -20,10 +21,10 @@ struct StatusCommand: AsyncParsableCommand {
 
   func run() async throws {
     let report = try await agent.client().health()
-    let lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
-    try StandardOutput.say(
-      report, asJSON: json,
-      or: lines.isEmpty ? "\(report.levelTitle): \(report.summary)" : lines.joined(separator: "\n"))
+    var lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
+    if lines.isEmpty { lines = ["\(report.levelTitle): \(report.summary)"] }
+    lines += (report.pools ?? []).map { "  \($0.summary)\($0.held ? "; its pool keeps the members that served last" : "")" }
+    try StandardOutput.say(report, asJSON: json, or: lines.joined(separator: "\n"))
     if !report.findings.isEmpty { throw ExitCode.failure }
   }
 }

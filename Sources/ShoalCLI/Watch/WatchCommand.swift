@@ -14,10 +14,13 @@ struct WatchCommand: AsyncParsableCommand {
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
-      If no other member confirms a failure, the agent's own network may be at fault. The input then has "doubtful": true. \
-      With --trusted, such failures do not change the list, and the input has no such mark.
+      For a load balancer, use --pool. It lists the members that should get calls, and a fault does not empty it: it \
+      keeps the members that served last, and the input then has "held": true.
 
-        shoal watch --tag role=web --available --trusted -- /usr/local/bin/update-upstreams
+      If no other member confirms a failure, the agent's own network may be at fault. The input then has "doubtful": true. \
+      With --trusted or --pool, such failures do not change the list, and the input has no such mark.
+
+        shoal watch --tag role=web --pool -- /usr/local/bin/update-upstreams
         shoal watch -- jq -c '[.members[].name]'
       """)
 
@@ -25,12 +28,15 @@ struct WatchCommand: AsyncParsableCommand {
 
   @OptionGroup var filter: MemberFilter
 
+  @Flag(help: "The pool of the members with the tags: the available ones, or else those that served last.")
+  var pool = false
+
   @Argument(parsing: .postTerminator, help: "The command and its arguments, after \"--\".")
   var command: [String] = []
 
   /// How long changes are collected before a run.
   private static let burst = Duration.milliseconds(200)
-  /// Pause between two looks at a doubtful list.
+  /// Pause between two looks at a list that is doubtful or held.
   private static let doubtPause = Duration.milliseconds(500)
   /// Pause between two attempts to reach the agent.
   private static let reconnectPause = Duration.milliseconds(500)
@@ -43,6 +49,9 @@ struct WatchCommand: AsyncParsableCommand {
   func validate() throws {
     guard !command.isEmpty else {
       throw ValidationError("Give a command after \"--\", as in \"shoal watch -- ./update.sh\".")
+    }
+    guard !pool || filter.statuses.isEmpty else {
+      throw ValidationError("A pool chooses its members by itself; leave out --status.")
     }
   }
 
@@ -89,15 +98,17 @@ struct WatchCommand: AsyncParsableCommand {
 
   private func runCommand(after changes: AsyncStream<Void>, again: AsyncStream<Void>.Continuation) async throws {
     // The members of the last run, and when that run is repeated if it has failed.
-    var last: (members: [WatchedMember], retryAt: ContinuousClock.Instant?)?
+    var last: (state: WatchedState, retryAt: ContinuousClock.Instant?)?
     // Whether the last run was told of doubts, and whether the log was.
     var doubt = (isMarked: false, isLogged: false)
+    // The agent process that has last told a pool with members.
+    var informant: NodeID?
     var recheck: Task<Void, Never>?
     var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
-      let report: MembersReport
-      do { report = try await currentMembers() } catch {
+      let list: WatchedList
+      do { list = pool ? try await currentPool(informant: &informant) : try await currentList() } catch {
         try Task.checkCancellation()
         // `follow` reports a lost connection.
         if (error as? AdminError)?.code != .noAgent, exchange(&lastObstacle, with: "\(error)") != "\(error)" {
@@ -108,25 +119,26 @@ struct WatchCommand: AsyncParsableCommand {
         continue
       }
       lastObstacle = nil
-      let (members, isDoubtful) = (filter.select(from: report).members, report.doubtful == true)
-      // No event tells that a verdict is confirmed.
+      let (isDoubtful, ignoresDoubts) = (list.isDoubtful, filter.trusted || pool)
+      // No event tells that a verdict is confirmed, or that a hold has ended.
       recheck?.cancel()
       recheck =
-        !isDoubtful
+        !isDoubtful && !list.isHeld
         ? nil
         : Task {
           if (try? await Task.sleep(for: Self.doubtPause)) != nil { again.yield() }
         }
-      if filter.trusted, exchange(&doubt.isLogged, with: isDoubtful) != isDoubtful {
+      if ignoresDoubts, exchange(&doubt.isLogged, with: isDoubtful) != isDoubtful {
         StandardError.say(
           isDoubtful
-            ? "No other member confirms the failures that the agent sees. Keeping the last trusted list."
+            ? "No other member confirms the failures that the agent sees, or it reaches no voter. Keeping the last trusted list."
             : "The agent's member list is no longer doubtful.")
       }
-      let (state, isConfirmed) = (members.map(WatchedMember.init), doubt.isMarked && !isDoubtful)
-      if let last, last.members == state, !isConfirmed, last.retryAt.map({ .now < $0 }) ?? true { continue }
-      doubt.isMarked = isDoubtful && !filter.trusted
-      let input = WatchInput(members: members, doubtful: doubt.isMarked ? true : nil)
+      let state = WatchedState(members: list.members.map { WatchedMember($0, isInPool: pool) }, isHeld: list.isHeld)
+      let isConfirmed = doubt.isMarked && !isDoubtful
+      if let last, last.state == state, !isConfirmed, last.retryAt.map({ .now < $0 }) ?? true { continue }
+      doubt.isMarked = isDoubtful && !ignoresDoubts
+      let input = WatchInput(members: list.members, doubtful: doubt.isMarked ? true : nil, held: list.isHeld ? true : nil)
       guard let failure = try await runOnce(with: input, isFirst: last == nil) else {
         (last, retryPause) = ((state, nil), .seconds(1))
         continue
@@ -141,6 +153,22 @@ struct WatchCommand: AsyncParsableCommand {
         again.yield()
       }
     }
+  }
+
+  private func currentList() async throws -> WatchedList {
+    let report = try await currentMembers()
+    return WatchedList(members: filter.select(from: report).members, isDoubtful: report.doubtful == true)
+  }
+
+  /// - Throws: also while the pool is empty only because the agent has restarted, and lacks the members that served last.
+  private func currentPool(informant: inout NodeID?) async throws -> WatchedList {
+    let report = try await agent.client().pool(tagged: filter.tags.map { ($0.name, $0.value) })
+    if report.unknownFor != nil, let informant, informant != report.agent {
+      throw CommandFailure("The agent has restarted, and knows no member of the pool yet. Keeping the last list.")
+    }
+    if report.members.allSatisfy(\.isSelf) { _ = try await currentMembers() }
+    informant = report.members.isEmpty ? nil : report.agent
+    return WatchedList(members: report.members, isDoubtful: report.doubtful, isHeld: report.held)
   }
 
   /// Fetches all members.
@@ -178,20 +206,36 @@ private struct WatchInput: Encodable {
   let members: [MemberReport]
   /// True if the list rests on failures that no other member has confirmed. Otherwise absent.
   let doubtful: Bool?
+  /// True if a pool keeps members that are not available. Otherwise absent.
+  let held: Bool?
+}
+
+private struct WatchedList {
+  let members: [MemberReport]
+  let isDoubtful: Bool
+  var isHeld = false
+}
+
+/// What runs the command when it changes.
+private struct WatchedState: Equatable {
+  let members: [WatchedMember]
+  let isHeld: Bool
 }
 
 /// The parts of a member whose change runs the command.
 private struct WatchedMember: Equatable {
   let id: NodeID
   let endpoint: Endpoint
-  let status: MemberStatus
-  let flags: [String]
-  let impairments: Impairments
   let tags: [String: String]
+  // A pool's members all get calls, so their states do not count there.
+  var status: MemberStatus?
+  var flags: [String] = []
+  var impairments: Impairments = []
 
-  init(_ member: MemberReport) {
-    (id, endpoint, status, flags, tags) = (member.id, member.endpoint, member.status, member.flags.names, member.tags)
-    impairments = member.impairments
+  init(_ member: MemberReport, isInPool: Bool) {
+    (id, endpoint, tags) = (member.id, member.endpoint, member.tags)
+    guard !isInPool else { return }
+    (status, flags, impairments) = (member.status, member.flags.names, member.impairments)
   }
 }
 #endif

@@ -114,10 +114,24 @@ extension Engine {
   /// A version number that rises when the list `suspects` changes.
   package var suspectsRevision: UInt64 { detector.suspicions.revision + detector.unreachableRegions.revision }
 
-  /// The members that are silent or dead by this member's word alone, since no other member has confirmed it.
+  /// The members that are silent or dead by a verdict that is not confirmed; see `Doubts`.
   package var doubted: [NodeID] { detector.doubted(in: context) }
 
-  /// A version number that rises when a verdict among `doubted` is confirmed.
+  /// Whether only a voter can confirm a verdict, because most voters have stopped answering this member.
+  package var isCutFromVoters: Bool { detector.doubts.voters.cutSince != nil }
+
+  /// When this member began to suspect another one, or else when that member got its present status; nil for an unknown
+  /// member.
+  package func statusStart(of id: NodeID, at now: Now) -> Instant? {
+    guard let index = context.members.find(id) else { return nil }
+    guard context.members.status(index).isLiving else { return context.members.table.buriedAt(index) }
+    if let suspicion = detector.suspicions[id] { return suspicion.startedAt }
+    let milliseconds = now.wallMilliseconds - min(context.members.table.statusSince(index), now.wallMilliseconds)
+    let age = min(milliseconds, now.monotonic.nanoseconds / .milliseconds(1))
+    return Instant(nanoseconds: now.monotonic.nanoseconds - .milliseconds(age))
+  }
+
+  /// A version number that rises when a verdict is confirmed, or comes into doubt.
   package var doubtsRevision: UInt64 { detector.doubts.revision }
 
   /// The other regions that have not answered this member's probes.

@@ -54,7 +54,7 @@ extension Engine {
       if header.type == .entries {
         let head = try AntiEntropyHeader(from: &reader)
         if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
-        _ = observe(header)
+        _ = observe(header, of: sender)
         try takeEntries(head, &reader, sequence: header.sequence, from: sender)
         return
       }
@@ -176,16 +176,16 @@ extension Engine {
     }
     if context.isOfFirstRelease(header) { context.outbox.warnings.append(.firstRelease(context.members.id(index))) }
     // Compare and repair member lists only after an ack, because an ack shows that datagrams get through both ways.
-    if observe(header), header.type == .ack, context.members.status(index).isLiving {
+    if observe(header, of: context.members.id(index)), header.type == .ack, context.members.status(index).isLiving {
       antiEntropy.startRepair(with: index, in: &context)
     }
   }
 
   /// Compares this member's member list with that of a datagram's sender, by their hashes. Returns true when the two
   /// members should exchange the differences of their lists.
-  private mutating func observe(_ header: DatagramHeader) -> Bool {
+  private mutating func observe(_ header: DatagramHeader, of sender: NodeID) -> Bool {
     let agrees = header.fingerprint == context.members.fingerprint
-    if agrees { detector.doubts.noteEqualList() }
+    if agrees { detector.doubts.noteEqualList(of: sender, in: context) }
     return antiEntropy.observe(
       agrees: agrees, peerAge: header.age,
       lastChange: context.members.lastChange, isPatient: context.areNewcomersArriving, now: context.now)

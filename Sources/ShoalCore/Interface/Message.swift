@@ -24,6 +24,8 @@ package final class Message: Sendable {
   package static let clockName = "shoal/clock"
   /// The name of requests for a member's list of members: a `MemberListPageRequest`, answered with a `MemberListPage`.
   package static let membersName = "shoal/members"
+  /// The name of requests that list NodeIDs. The reply lists those of them whose members were evicted.
+  package static let evictedName = "shoal/evicted"
   /// The name of requests that distribute the cluster's keys. The reply holds the keys that the receiver has kept.
   package static let keysName = "shoal/keys"
   /// The name of requests that distribute bans, and whether identities are required. The reply holds what the receiver

@@ -9,6 +9,9 @@ extension MemberRecord {
   /// Whether the member runs a release before 0.6, which learns no rules from its cluster, and knows no `Impairments`.
   package var predatesRoles: Bool { predatesClusterUID || release?.hasPrefix("0.5.") == true }
 
+  /// Whether the member runs a release before 0.7, which does not tell clients about evictions.
+  package var predatesPools: Bool { predatesRoles || release?.hasPrefix("0.6.") == true }
+
   /// Whether the member runs a release before 0.5, which knows no `subscribe` frame.
   var predatesFeeds: Bool { predatesClusterUID }
 

@@ -47,6 +47,32 @@ internal enum Shoal_V1_Shoal: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "GetPool" metadata.
+        internal enum GetPool: Sendable {
+            /// Request type for "GetPool".
+            internal typealias Input = Shoal_V1_PoolRequest
+            /// Response type for "GetPool".
+            internal typealias Output = Shoal_V1_Pool
+            /// Descriptor for "GetPool".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "GetPool",
+                type: .unary
+            )
+        }
+        /// Namespace for "WatchPool" metadata.
+        internal enum WatchPool: Sendable {
+            /// Request type for "WatchPool".
+            internal typealias Input = Shoal_V1_PoolRequest
+            /// Response type for "WatchPool".
+            internal typealias Output = Shoal_V1_Pool
+            /// Descriptor for "WatchPool".
+            internal static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "shoal.v1.Shoal"),
+                method: "WatchPool",
+                type: .serverStreaming
+            )
+        }
         /// Namespace for "Send" metadata.
         internal enum Send: Sendable {
             /// Request type for "Send".
@@ -454,6 +480,8 @@ internal enum Shoal_V1_Shoal: Sendable {
         internal static let descriptors: [GRPCCore.MethodDescriptor] = [
             ListMembers.descriptor,
             WatchEvents.descriptor,
+            GetPool.descriptor,
+            WatchPool.descriptor,
             Send.descriptor,
             Ask.descriptor,
             Receive.descriptor,
@@ -546,6 +574,42 @@ extension Shoal_V1_Shoal {
             request: GRPCCore.StreamingServerRequest<Shoal_V1_WatchEventsRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Event>
+
+        /// Handle the "GetPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the members with some tags that should get calls.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_PoolRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_Pool` messages.
+        func getPool(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_PoolRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool>
+
+        /// Handle the "WatchPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Streams that pool: now, and again after each change. A slow client skips pools, and always gets the latest.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Shoal_V1_PoolRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_Pool` messages.
+        func watchPool(
+            request: GRPCCore.StreamingServerRequest<Shoal_V1_PoolRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool>
 
         /// Handle the "Send" method.
         ///
@@ -1153,6 +1217,42 @@ extension Shoal_V1_Shoal {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Event>
 
+        /// Handle the "GetPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the members with some tags that should get calls.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_PoolRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Shoal_V1_Pool` message.
+        func getPool(
+            request: GRPCCore.ServerRequest<Shoal_V1_PoolRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Shoal_V1_Pool>
+
+        /// Handle the "WatchPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Streams that pool: now, and again after each change. A slow client skips pools, and always gets the latest.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Shoal_V1_PoolRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Shoal_V1_Pool` messages.
+        func watchPool(
+            request: GRPCCore.ServerRequest<Shoal_V1_PoolRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool>
+
         /// Handle the "Send" method.
         ///
         /// > Source IDL Documentation:
@@ -1758,6 +1858,43 @@ extension Shoal_V1_Shoal {
             context: GRPCCore.ServerContext
         ) async throws
 
+        /// Handle the "GetPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the members with some tags that should get calls.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_PoolRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Shoal_V1_Pool` to respond with.
+        func getPool(
+            request: Shoal_V1_PoolRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Shoal_V1_Pool
+
+        /// Handle the "WatchPool" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Streams that pool: now, and again after each change. A slow client skips pools, and always gets the latest.
+        ///
+        /// - Parameters:
+        ///   - request: A `Shoal_V1_PoolRequest` message.
+        ///   - response: A response stream of `Shoal_V1_Pool` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func watchPool(
+            request: Shoal_V1_PoolRequest,
+            response: GRPCCore.RPCWriter<Shoal_V1_Pool>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
         /// Handle the "Send" method.
         ///
         /// > Source IDL Documentation:
@@ -2352,6 +2489,28 @@ extension Shoal_V1_Shoal.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.GetPool.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_PoolRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_Pool>(),
+            handler: { request, context in
+                try await self.getPool(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Shoal_V1_Shoal.Method.WatchPool.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_PoolRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_Pool>(),
+            handler: { request, context in
+                try await self.watchPool(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Shoal_V1_Shoal.Method.Send.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Shoal_V1_SendRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Shoal_V1_SendResponse>(),
@@ -2720,6 +2879,28 @@ extension Shoal_V1_Shoal.ServiceProtocol {
         return response
     }
 
+    internal func getPool(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_PoolRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool> {
+        let response = try await self.getPool(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    internal func watchPool(
+        request: GRPCCore.StreamingServerRequest<Shoal_V1_PoolRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool> {
+        let response = try await self.watchPool(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
     internal func send(
         request: GRPCCore.StreamingServerRequest<Shoal_V1_SendRequest>,
         context: GRPCCore.ServerContext
@@ -3075,6 +3256,36 @@ extension Shoal_V1_Shoal.SimpleServiceProtocol {
             metadata: [:],
             producer: { writer in
                 try await self.watchEvents(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    internal func getPool(
+        request: GRPCCore.ServerRequest<Shoal_V1_PoolRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Shoal_V1_Pool> {
+        return GRPCCore.ServerResponse<Shoal_V1_Pool>(
+            message: try await self.getPool(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    internal func watchPool(
+        request: GRPCCore.ServerRequest<Shoal_V1_PoolRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Shoal_V1_Pool> {
+        return GRPCCore.StreamingServerResponse<Shoal_V1_Pool>(
+            metadata: [:],
+            producer: { writer in
+                try await self.watchPool(
                     request: request.message,
                     response: writer,
                     context: context

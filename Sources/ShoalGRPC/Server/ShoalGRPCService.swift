@@ -49,6 +49,34 @@ struct ShoalGRPCService: Shoal_V1_Shoal.ServiceProtocol {
     }
   }
 
+  func getPool(
+    request: ServerRequest<Calls.GetPool.Input>, context: ServerContext
+  ) async throws -> ServerResponse<Calls.GetPool.Output> {
+    let mesh = try admin.calls.mesh
+    return ServerResponse(message: Self.answer(request.message, with: mesh.pool(tagged: request.message.tags)))
+  }
+
+  func watchPool(
+    request: ServerRequest<Calls.WatchPool.Input>, context: ServerContext
+  ) async throws -> StreamingServerResponse<Calls.WatchPool.Output> {
+    let (mesh, asked) = (try admin.calls.mesh, request.message)
+    return stream { writer in
+      for await pool in mesh.pools(tagged: asked.tags) {
+        try await writer.write(Self.answer(asked, with: pool))
+        try await Task.sleep(for: PoolReport.comparisonPause)
+      }
+    }
+  }
+
+  private static func answer(_ asked: Shoal_V1_PoolRequest, with pool: MemberPool) -> Shoal_V1_Pool {
+    .with { answer in
+      answer.members = pool.members.map { Shoal_V1_Member($0) }
+      answer.held = pool.isHeld
+      answer.doubtful = pool.isDoubtful
+      if asked.hasKey { answer.owners = pool.owners(of: asked.key).map { Shoal_V1_Member($0) } }
+    }
+  }
+
   func findKey(
     request: ServerRequest<Calls.FindKey.Input>, context: ServerContext
   ) async throws -> ServerResponse<Calls.FindKey.Output> {

@@ -12,14 +12,19 @@ import Testing
     return isOptimised ? histories : Array(histories.prefix(1))
   }()
 
-  private static func expectPromises(in histories: some Sequence<History>) async {
+  private static func expectPromises(in histories: [any PlayableHistory]) async {
     for history in histories {
       if let breach = await history.play().breach { Issue.record("\(history.command): \(breach)") }
     }
   }
 
   @Test("a sample of all histories of three steps keeps the promises", .enabled(if: isOptimised))
-  func short() async { await Self.expectPromises(in: History.all(length: 3).prefix(400)) }
+  func short() async { await Self.expectPromises(in: Array(History.all(length: 3).prefix(400))) }
+
+  @Test("a sample of the histories of a web site keeps the promises of pools", .enabled(if: isOptimised))
+  func web() async {
+    await Self.expectPromises(in: WebHistory.all(length: 1) + WebHistory.all(length: 3).prefix(150))
+  }
 
   @Test("random histories of four to eight steps keep the promises")
   func long() async {
@@ -28,7 +33,7 @@ import Testing
 
   @Test("each history that has ever failed keeps the promises")
   func regressions() async throws {
-    await Self.expectPromises(in: try Self.found.map { try #require(History($0), "\($0) is no history") })
+    await Self.expectPromises(in: try Self.found.map { try #require(history($0), "\($0) is no history") })
   }
 
   @Test("the text of a history repeats it, and an impossible step is refused")

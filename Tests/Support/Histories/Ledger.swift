@@ -13,6 +13,12 @@ package struct Breach: Error, Sendable, CustomStringConvertible {
     case health = "health is failing where store calls keep failing"
     case safeRestart = "a restart that is called safe does not stop the stores"
     case margin = "the cluster survives the failure that it claims to tolerate"
+    case poolNotEmpty = "a pool is not empty while its services work, unless it was drained or its hold has ended"
+    case poolBehindFirewall = "a load balancer that is cut off keeps its backends"
+    case rightBackends = "a settled pool has the healthy members, and none that is drained, evicted or long gone"
+    case ownedShards = "each shard has one owner"
+    case poolHealth = "health is degraded exactly when a pool has no healthy member"
+    case lastBackend = "only the restart of the last healthy backend is unsafe"
     case playable = "the history can be played"
   }
 

@@ -3,10 +3,22 @@ import ShoalStore
 import ShoalTesting
 import Synchronization
 
-extension History {
+package protocol PlayableHistory: Sendable, CustomStringConvertible {
   /// Plays the history on whole members in virtual time.
   ///
   /// - Returns: the first promise that was broken, if any, and the faults and logs up to then.
+  func play() async -> (breach: Breach?, timeline: [String])
+}
+
+extension PlayableHistory {
+  /// The command that plays this history alone, and prints its timeline.
+  package var command: String { "make histories ARGS=\(self)" }
+}
+
+/// Reads the text of any kind of history; nil if it is none.
+package func history(_ text: String) -> (any PlayableHistory)? { History(text) ?? WebHistory(text) }
+
+extension History: PlayableHistory {
   package func play() async -> (breach: Breach?, timeline: [String]) {
     do {
       return try await TestCluster.run(members: 3, seed: seed, configure: Machines.founding(start)) { cluster in
@@ -19,9 +31,6 @@ extension History {
       }
     } catch { return (Breach(.playable, "\(error)"), []) }
   }
-
-  /// The command that plays this history alone, and prints its timeline.
-  package var command: String { "make histories ARGS=\(self)" }
 }
 
 /// Plays a history, and holds Shoal to its promises by what applications and operators see.

@@ -7,6 +7,7 @@ struct HistorySearch {
   private static let usage = """
     usage: HistorySearch HISTORY...                  play these, such as three/settled/stop-a,wipe-b, with their timelines
            HistorySearch all STEPS [SKIP] [JOURNAL]  play all histories with this number of steps, except the first SKIP
+           HistorySearch web STEPS [SKIP] [JOURNAL]  the same for the histories of a web site and its pools
            HistorySearch random FIRST COUNT [JOURNAL]  play random histories of four to eight steps, from the seed FIRST on
     A journal gets a line for each history. A later run skips those that have passed.
     """
@@ -16,12 +17,14 @@ struct HistorySearch {
     let numbers = words.dropFirst().prefix { UInt64($0) != nil }.compactMap { UInt64($0) }
     let journal = words.dropFirst(1 + numbers.count).first
     let hasPassed: Bool
-    if words.first == "all", (1...2).contains(numbers.count), (1...4).contains(numbers[0]) {
-      let histories = History.all(length: Int(numbers[0])).dropFirst(Int(clamping: numbers.dropFirst().first ?? 0))
+    if words.first == "all" || words.first == "web", (1...2).contains(numbers.count), (1...4).contains(numbers[0]) {
+      let length = Int(numbers[0])
+      let all: [any PlayableHistory] = words[0] == "web" ? WebHistory.all(length: length) : History.all(length: length)
+      let histories = all.dropFirst(Int(clamping: numbers.dropFirst().first ?? 0))
       hasPassed = try await search(Array(histories), journal: journal)
     } else if words.first == "random", numbers.count == 2 {
-      hasPassed = try await search((0..<numbers[1]).map { .random(seed: numbers[0] &+ $0) }, journal: journal)
-    } else if case let histories = words.compactMap(History.init), !words.isEmpty, histories.count == words.count {
+      hasPassed = try await search((0..<numbers[1]).map { History.random(seed: numbers[0] &+ $0) }, journal: journal)
+    } else if case let histories = words.compactMap(history), !words.isEmpty, histories.count == words.count {
       hasPassed = await show(histories)
     } else {
       FileHandle.standardError.write(Data((usage + "\n").utf8))
@@ -30,7 +33,7 @@ struct HistorySearch {
     exit(hasPassed ? 0 : 1)
   }
 
-  private static func show(_ histories: [History]) async -> Bool {
+  private static func show(_ histories: [any PlayableHistory]) async -> Bool {
     var hasPassed = true
     for history in histories {
       let (breach, timeline) = await history.play()
@@ -40,12 +43,12 @@ struct HistorySearch {
     return hasPassed
   }
 
-  private static func search(_ histories: [History], journal path: String?) async throws -> Bool {
+  private static func search(_ histories: [any PlayableHistory], journal path: String?) async throws -> Bool {
     let journal = try path.map(Journal.init)
     var waiting = histories.filter { journal?.passed.contains($0.description) != true }[...]
     say("\(histories.count) histories, of which \(histories.count - waiting.count) have passed before")
     var breaches: [Breach.Promise: Int] = [:]
-    try await withThrowingTaskGroup(of: (History, Breach?).self) { group in
+    try await withThrowingTaskGroup(of: (any PlayableHistory, Breach?).self) { group in
       func playNext() {
         if let history = waiting.popFirst() { group.addTask { (history, await history.play().breach) } }
       }
@@ -81,7 +84,7 @@ private struct Journal {
     passed = Set(lines.filter { $0.hasSuffix(" passed") }.map { String($0.dropLast(" passed".count)) })
   }
 
-  func note(_ history: History, hasPassed: Bool) throws {
+  func note(_ history: any PlayableHistory, hasPassed: Bool) throws {
     try file.write(contentsOf: Data("\(history) \(hasPassed ? "passed" : "failed")\n".utf8))
   }
 }

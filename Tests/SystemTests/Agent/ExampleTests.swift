@@ -84,6 +84,12 @@ struct ExampleTests {
     #expect(result.status == 0 && lines.allSatisfy(result.text.contains), "\(result)")
   }
 
+  @Test("no call to a sharded cache fails in a rolling deploy")
+  func shardedCache() async throws {
+    let result = try await FinishedProgram.run([BuiltPrograms.path(of: "ShardedCache")])
+    #expect(result.status == 0 && result.text.contains(" misses, 0 failed"), "\(result)")
+  }
+
   @Test("no accepted mail is lost when a relay is killed")
   func mail() async throws { try await Self.run("Mail", ["300"], signal: nil) {} }
 

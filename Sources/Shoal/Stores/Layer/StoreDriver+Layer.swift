@@ -27,7 +27,8 @@ extension StoreDriver: StoreDriverProvider {
       // This may take longer than the asking member waits for an answer.
       member.runtime.task { _ = try? await self.writeBackSetAside() }
       return PeerQuestion.encoded(PeerOutcome())
-    case .facts, .history, .drain, .undrain, .evict, .marker, .roundTrips, .formQuorum, .identities, .observations:
+    case .facts, .history, .drain, .undrain, .evict, .marker, .roundTrips, .formQuorum, .identities, .observations,
+      .roster, .hasJob:
       return nil
     }
   }

@@ -1,3 +1,4 @@
+import Logging
 import ShoalCore
 public import ShoalStore
 
@@ -59,6 +60,11 @@ struct StoreLayerSettings: FeatureLayerFactory {
 
   func prepare(for configuration: MeshConfiguration) -> PreparedFeatureLayer {
     guard let settings else { return PreparedFeatureLayer(make: StorelessLayer.init) }
+    if let folder = configuration.dataDirectory, settings.hasStores, entryStorage == nil {
+      configuration.logger.warning(
+        "dataDirectory keeps no entries of stores; set entryStorage to SQLiteStorage(dataDirectory:) of ShoalDisk, or set only stateFile",
+        metadata: ["folder": "\(folder)"])
+    }
     let runtime = configuration.runtime
     let view = PlacementView(settings) { runtime.monotonic }
     let stateFile = settings.hasStores ? configuration.stateFile.map(runtime.disk.target) : nil
