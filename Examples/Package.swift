@@ -15,7 +15,11 @@ func example(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target
 let package = Package(
   name: "Examples",
   platforms: [.macOS(.v15)],
-  traits: [.trait(name: "Tools", description: "The HTTP API and the live page, which StoreService needs, and Hummingbird for ShardedCache.")],
+  traits: [
+    .trait(
+      name: "Tools",
+      description: "The HTTP API and the live page, which StoreService needs, and Hummingbird for ShardedCache.")
+  ],
   dependencies: [
     .package(name: "shoal", path: "..", traits: [.trait(name: "Tools", condition: .when(traits: ["Tools"]))]),
     .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),

@@ -58,7 +58,9 @@ final class RollingDeploy: Sendable {
   /// Asks the first owner of a key that responds.
   private func read(_ key: String, on mesh: Mesh) async throws -> String? {
     let owner = mesh.pool(tagged: cacheTags).owners(of: key).first(where: \.isResponsive)
-    guard let service = owner?.tags["service"], let url = URL(string: "http://\(service)/items/\(key)") else { return nil }
+    guard let service = owner?.tags["service"], let url = URL(string: "http://\(service)/items/\(key)") else {
+      return nil
+    }
     return String(decoding: try await URLSession.shared.data(from: url).0, as: UTF8.self)
   }
 
@@ -82,7 +84,8 @@ final class RollingDeploy: Sendable {
   }
 
   private func waitForServers(_ mesh: Mesh) async {
-    for await pool in mesh.pools(tagged: cacheTags) where pool.members.count(where: \.isAvailable) == Self.servers.count {
+    for await pool in mesh.pools(tagged: cacheTags) where pool.members.count(where: \.isAvailable) == Self.servers.count
+    {
       return
     }
   }

@@ -22,7 +22,7 @@ import Testing
       endpoint: Endpoint(v4: UInt32(address ?? number), port: 1), tags: tags, flags: flags[state] ?? [])
     let status: [State: MemberStatus] = [.suspect: .suspect, .dead: .dead, .left: .left, .evicted: .left]
     let reason: [State: LeaveReason] = [.left: .left, .evicted: .evicted]
-    let record = plain.record.with(incarnation: 1, condition: condition)
+    let record = plain.record.with(condition: condition)
     let member = Member(record, status: status[state] ?? .alive, leaveReason: reason[state])
     return member.with(isResponsive: member.status == .alive && state != .silent)
   }
@@ -33,7 +33,8 @@ import Testing
   private static func pool(
     _ members: [(Member, Int)], at now: Int, threshold: Double = 0, doubtfulSince: Int? = nil
   ) -> MemberPool {
-    var view = PoolView(living: MemberLists.sorted(members.map(\.0).filter(\.status.isLiving), keepingResponsiveness: true))
+    var view = PoolView(
+      living: MemberLists.sorted(members.map(\.0).filter(\.status.isLiving), keepingResponsiveness: true))
     view.now = instant(now)
     view.history = {
       PoolHistory(processes: members.map { .init($0, since: instant($1)) }, doubtfulSince: doubtfulSince.map(instant))
@@ -51,7 +52,9 @@ import Testing
   func everyState(threshold: Double) {
     for states in Self.allStates {
       let members = states.enumerated().map { (Self.member($0, $1), $1.isLiving ? -500 : 0) }
-      func names(_ isWanted: (State) -> Bool) -> [String] { states.indices.filter { isWanted(states[$0]) }.map { "web-\($0)" } }
+      func names(_ isWanted: (State) -> Bool) -> [String] {
+        states.indices.filter { isWanted(states[$0]) }.map { "web-\($0)" }
+      }
       func expected(from served: [String]) -> [String] {
         let available = names { $0 == .available }
         let isEnough = !available.isEmpty && Double(available.count) >= threshold * Double(served.count)
@@ -113,7 +116,8 @@ import Testing
     let starting = (Self.member(2, .starting, name: "web-0", address: 0), 1)
     #expect(Self.pool(old + [starting], at: 50).members.map(\.id.low) == [0, 1])
     #expect(Self.pool(old + [(Self.member(2, .available, name: "web-0", address: 0), 1)], at: 50).members.count == 1)
-    #expect(Self.names(Self.pool(old + [(Self.member(2, .drained, name: "web-1", address: 1), 41)], at: 50)) == ["web-0"])
+    #expect(
+      Self.names(Self.pool(old + [(Self.member(2, .drained, name: "web-1", address: 1), 41)], at: 50)) == ["web-0"])
     let other = Member(name: "web-1", id: NodeID(high: 2, low: 2), endpoint: Endpoint(v4: 1, port: 1))
     #expect(Self.pool([old[1], (other, 41)], at: 50).members.isEmpty)
   }

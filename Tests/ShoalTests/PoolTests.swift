@@ -19,13 +19,16 @@ import Testing
   private static let webs = ["node-3", "node-4"]
 
   /// Runs a test with three plain members and two web members. The first member and a client follow the pool.
-  private func run(_ test: @escaping @Sendable (TestCluster, MeshClient, [Follower]) async throws -> Void) async throws {
+  private func run(_ test: @escaping @Sendable (TestCluster, MeshClient, [Follower]) async throws -> Void) async throws
+  {
     try await withCluster(5) { configuration in
       (configuration.settings, configuration.poolHoldTime) = (.lan, .seconds(60))
       if Self.webs.contains(configuration.name) { configuration.tags = Self.tags }
     } test: { cluster in
       let client = try await cluster.connectClient(through: [0]) { $0.poolHoldTime = .seconds(60) }
-      let followers = [cluster[0].pools(tagged: Self.tags), client.pools(tagged: Self.tags)].map { Follower($0, in: cluster) }
+      let followers = [cluster[0].pools(tagged: Self.tags), client.pools(tagged: Self.tags)].map {
+        Follower($0, in: cluster)
+      }
       try await cluster.run(for: .seconds(20))
       try await test(cluster, client, followers)
     }

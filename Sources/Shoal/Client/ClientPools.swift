@@ -95,7 +95,8 @@ extension ClientDriver {
   private func followEvictions() async {
     let (events, pause) = (publisher.subscribe(), configuration.client.refreshInterval)
     repeat {
-      while case let ids = poolMemory.absentIDs(at: runtime.monotonic), !ids.isEmpty, !publisher.read({ $0.isStopped }) {
+      while case let ids = poolMemory.absentIDs(at: runtime.monotonic), !ids.isEmpty, !publisher.read({ $0.isStopped })
+      {
         await askForEvictions(among: ids)
         await clock.limit(to: pause) { [publisher] in await Mesh.waitForStop(publisher.subscribe()) }
       }

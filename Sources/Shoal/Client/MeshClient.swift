@@ -140,7 +140,9 @@ public final class MeshClient: MessageSender, ClockedSender {
   /// The members that can take work, as `Mesh.availableMembers(tagged:)` lists them. The lists come from `home`, and are
   /// up to `client.refreshInterval` old.
   public func availableMembers(tagged tags: [String: String] = [:]) -> AvailableMembers {
-    AvailableMembers(tagged: tags, by: driver.publisher, on: driver.runtime) { [driver] in PoolView(living: driver.members) }
+    AvailableMembers(tagged: tags, by: driver.publisher, on: driver.runtime) { [driver] in
+      PoolView(living: driver.members)
+    }
   }
 
   /// The changes in the list of members that `home` keeps for this client. Each iteration begins with a snapshot.

@@ -12,7 +12,9 @@ public struct MemberPools: AsyncSequence, Sendable {
   let runtime: any NodeRuntime
   let current: @Sendable () -> MemberPool
 
-  public func makeAsyncIterator() -> Iterator { Iterator(pools: self, mailbox: publisher.subscribe(followsDoubts: true)) }
+  public func makeAsyncIterator() -> Iterator {
+    Iterator(pools: self, mailbox: publisher.subscribe(followsDoubts: true))
+  }
 
   /// Reads the pools one by one. The subscription ends when the iterator is released.
   public struct Iterator: AsyncIteratorProtocol, Sendable {

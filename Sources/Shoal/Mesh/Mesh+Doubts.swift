@@ -42,27 +42,30 @@ extension EngineDriver {
 /// What a member has found about the others at one moment, and which of that is not confirmed.
 struct Verdicts: Sendable {
   let doubted: Set<NodeID>
+  /// The members of `doubted`, and those whose verdict is still pending.
+  private let unconfirmed: Set<NodeID>
   private let silent: Set<NodeID>
   private let living: [Member]
-  private let doubtedDead: [Member]
+  private let unconfirmedDead: [Member]
 
   init(of engine: borrowing Engine) {
     doubted = Set(engine.doubted)
+    unconfirmed = doubted.union(engine.pendingVerdicts)
     silent = Set(engine.suspects)
     living = engine.members(living: true)
-    doubtedDead = doubted.sorted().compactMap { engine.member($0) }.filter { !$0.status.isLiving }
+    unconfirmedDead = unconfirmed.sorted().compactMap { engine.member($0) }.filter { !$0.status.isLiving }
   }
 
   /// The living members by confirmed verdicts alone, in no order.
   var trustedMembers: [Member] {
     var known = living
-    if !doubtedDead.isEmpty {
+    if !unconfirmedDead.isEmpty {
       // A dead member is gone for certain once another process has its name or its address.
       let (names, addresses) = (Set(living.map(\.name)), Set(living.map(\.endpoint)))
-      known += doubtedDead.filter { !names.contains($0.name) && !addresses.contains($0.endpoint) }
+      known += unconfirmedDead.filter { !names.contains($0.name) && !addresses.contains($0.endpoint) }
     }
     return known.map { member in
-      guard !doubted.contains(member.id) else { return Member(member.record) }
+      guard !unconfirmed.contains(member.id) else { return Member(member.record) }
       return member.with(isResponsive: member.status == .alive && !silent.contains(member.id))
     }
   }

@@ -89,8 +89,8 @@ extension Mesh {
     let first = max(delay, Self.lapseInterval)
     _ = await untilGracefulShutdown {
       try? await self.asJob {
- try await self.followTerms(body, as: .retried(.current), backoff: first...max(first, limit))
- }
+        try await self.followTerms(body, as: .retried(.current), backoff: first...max(first, limit))
+      }
     }
   }
 

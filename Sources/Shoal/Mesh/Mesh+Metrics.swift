@@ -25,7 +25,8 @@ extension Mesh {
         "Encrypted bytes written to other members, by distance: same_zone, same_region or other_region.",
         labels: ["distance": String(name.dropFirst(distancePrefix.count))], Double(value))
     }
-    return byStatus + byDistance + loadMetrics + checkMetrics + voterMetrics + poolMetrics + layers.all.flatMap(\.metrics)
+    return byStatus + byDistance + loadMetrics + checkMetrics + voterMetrics + poolMetrics
+      + layers.all.flatMap(\.metrics)
       + identityMetrics + meters.errors + [
         MeshMetric(
           "members_silent", .gauge, "Live members that are not responding to messages.",

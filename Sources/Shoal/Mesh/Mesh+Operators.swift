@@ -94,14 +94,18 @@ extension Mesh {
     if let refusal = outcome.refusal { throw MeshError(.operationRefused, refusal) }
   }
 
-  func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member, within limit: Duration = patience) async -> Answer? {
+  func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member, within limit: Duration = patience) async
+    -> Answer?
+  {
     guard member.release != nil, let question = try? JSONEncoder().encode(question),
       let answer = try? await ask(Array(question), of: member.id, within: limit)
     else { return nil }
     return try? JSONDecoder().decode(Answer.self, from: Data(answer))
   }
 
-  private func ask(_ question: [UInt8], of member: NodeID, within limit: Duration = patience) async throws(MessageError) -> [UInt8] {
+  private func ask(_ question: [UInt8], of member: NodeID, within limit: Duration = patience) async throws(MessageError)
+    -> [UInt8]
+  {
     let request = MessageGate.Draft(
       kind: .request, peer: member, lane: .replies, name: Message.operatorsName, payload: question)
     return try await driver.gate.ask(request, timeout: limit)

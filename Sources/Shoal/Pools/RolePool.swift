@@ -39,7 +39,8 @@ package struct RolePool: Codable, Sendable, Hashable {
       var part = view
       part.living = living[role] ?? []
       part.trusted = trusted.map { $0[role] ?? [] }
-      let pool = RolePool(role, rule.pool(tagged: ["role": role], in: part), living: part.living, gone: gone[role] ?? [])
+      let pool = RolePool(
+        role, rule.pool(tagged: ["role": role], in: part), living: part.living, gone: gone[role] ?? [])
       return pool.size > 0 ? pool : nil
     }
   }
@@ -77,7 +78,9 @@ package struct RolePool: Codable, Sendable, Hashable {
   var finding: ClusterHealth.Finding? {
     guard down, let first = (failing + dead).first else { return nil }
     var causes: [String] = []
-    if !failing.isEmpty { causes.append("the service is unhealthy or starting at \(ClusterHealthInputs.list(failing))") }
+    if !failing.isEmpty {
+      causes.append("the service is unhealthy or starting at \(ClusterHealthInputs.list(failing))")
+    }
     if !dead.isEmpty { causes.append("\(ClusterHealthInputs.list(dead)) died") }
     return ClusterHealth.Finding(
       level: .degraded, cause: "No member with role=\(role) is healthy: \(causes.joined(separator: ", and ")).",

@@ -52,7 +52,8 @@ package struct AdminClient: Sendable {
       guard error.code == .unknownMember else { throw error }
       throw AdminError(
         .refused,
-        "The agent at \(address) runs a release before 0.7, and has no pools. Upgrade it, or use --available --trusted.")
+        "The agent at \(address) runs a release before 0.7, and has no pools. Upgrade it, or use --available --trusted."
+      )
     }
   }
 

@@ -24,7 +24,8 @@ struct PickMemberRoute: Sendable {
       } else if isDoubtful, query.flag("trusted") {
         chosen = mesh.pickTrusted(rule, forKey: key, tagged: required)
       } else {
-        chosen = key.map { mesh.pick(forKey: $0, tagged: required) } ?? mesh.pick(rule, tagged: required, excluding: nil)
+        chosen =
+          key.map { mesh.pick(forKey: $0, tagged: required) } ?? mesh.pick(rule, tagged: required, excluding: nil)
       }
       guard tags.allSatisfy({ required[$0.key] == $0.value }), let member = chosen else {
         let wanted = tags.map { "\($0.key)=\($0.value)" }.joined(separator: " and ")

@@ -38,7 +38,9 @@ struct PoolRoute: Sendable {
 
   private func report(tagged tags: [String: String], key: String?) -> PoolReport {
     var report = PoolReport(mesh.pool(tagged: tags), key: key, at: mesh)
-    if report.members.isEmpty { report.unknownFor = mesh.timeWithoutHistory(ofPoolTagged: tags).map { $0 / .seconds(1) } }
+    if report.members.isEmpty {
+      report.unknownFor = mesh.timeWithoutHistory(ofPoolTagged: tags).map { $0 / .seconds(1) }
+    }
     return report
   }
 }

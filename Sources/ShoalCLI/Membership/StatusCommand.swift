@@ -23,7 +23,9 @@ struct StatusCommand: AsyncParsableCommand {
     let report = try await agent.client().health()
     var lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
     if lines.isEmpty { lines = ["\(report.levelTitle): \(report.summary)"] }
-    lines += (report.pools ?? []).map { "  \($0.summary)\($0.held ? "; its pool keeps the members that served last" : "")" }
+    lines += (report.pools ?? []).map {
+      "  \($0.summary)\($0.held ? "; its pool keeps the members that served last" : "")"
+    }
     try StandardOutput.say(report, asJSON: json, or: lines.joined(separator: "\n"))
     if !report.findings.isEmpty { throw ExitCode.failure }
   }

@@ -138,7 +138,8 @@ struct WatchCommand: AsyncParsableCommand {
       let isConfirmed = doubt.isMarked && !isDoubtful
       if let last, last.state == state, !isConfirmed, last.retryAt.map({ .now < $0 }) ?? true { continue }
       doubt.isMarked = isDoubtful && !ignoresDoubts
-      let input = WatchInput(members: list.members, doubtful: doubt.isMarked ? true : nil, held: list.isHeld ? true : nil)
+      let input = WatchInput(
+        members: list.members, doubtful: doubt.isMarked ? true : nil, held: list.isHeld ? true : nil)
       guard let failure = try await runOnce(with: input, isFirst: last == nil) else {
         (last, retryPause) = ((state, nil), .seconds(1))
         continue

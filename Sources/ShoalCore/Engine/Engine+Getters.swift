@@ -117,8 +117,11 @@ extension Engine {
   /// The members that are silent or dead by a verdict that is not confirmed; see `Doubts`.
   package var doubted: [NodeID] { detector.doubted(in: context) }
 
+  /// The members whose verdict is too new to be trusted, but is not in doubt either; see `VoterReach`.
+  package var pendingVerdicts: [NodeID] { detector.pendingVerdicts(in: context) }
+
   /// Whether only a voter can confirm a verdict, because most voters have stopped answering this member.
-  package var isCutFromVoters: Bool { detector.doubts.voters.cutSince != nil }
+  package var isCutFromVoters: Bool { detector.voterReach.cutSince != nil }
 
   /// When this member began to suspect another one, or else when that member got its present status; nil for an unknown
   /// member.
@@ -132,7 +135,7 @@ extension Engine {
   }
 
   /// A version number that rises when a verdict is confirmed, or comes into doubt.
-  package var doubtsRevision: UInt64 { detector.doubts.revision }
+  package var doubtsRevision: UInt64 { detector.doubts.revision + detector.voterReach.revision }
 
   /// The other regions that have not answered this member's probes.
   package var regionCuts: [UnreachableRegion] {

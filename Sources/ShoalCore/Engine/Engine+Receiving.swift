@@ -185,7 +185,10 @@ extension Engine {
   /// members should exchange the differences of their lists.
   private mutating func observe(_ header: DatagramHeader, of sender: NodeID) -> Bool {
     let agrees = header.fingerprint == context.members.fingerprint
-    if agrees { detector.doubts.noteEqualList(of: sender, in: context) }
+    if agrees {
+      detector.doubts.noteEqualList()
+      detector.voterReach.noteEqualList(of: sender, in: context)
+    }
     return antiEntropy.observe(
       agrees: agrees, peerAge: header.age,
       lastChange: context.members.lastChange, isPatient: context.areNewcomersArriving, now: context.now)

@@ -210,7 +210,7 @@ package struct Engine: ~Copyable {
   /// Does the work that is due once in each probe interval.
   private mutating func probePeriod() {
     guard context.phase == .admitted else { return }
-    detector.doubts.follow(context.hasQuorum ? coordination.votes.list : nil, in: context)
+    detector.voterReach.advance(quorum: context.hasQuorum ? coordination.votes.list : nil, in: context)
     // A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list, and
     // then for a period in which anti-entropy brings what a broken link has withheld.
     let probesFrom = dissemination.feed.hasJoined ? antiEntropy.heldUntil + context.settings.probeInterval : .zero

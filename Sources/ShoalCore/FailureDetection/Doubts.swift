@@ -2,31 +2,18 @@
 /// network or firewall would lead to the same verdicts.
 ///
 /// A suspicion is confirmed by its first witness. A death without a witness is confirmed when another member turns out
-/// to have the same member list. While this member is cut off from the voters, only a voter confirms a verdict.
+/// to have the same member list. With a quorum, a verdict must also pass `VoterReach`.
 struct Doubts {
   /// When this member declared the first death that is not confirmed yet; nil if there is none.
   private(set) var since: Instant?
-  private(set) var voters = VoterReach()
-  /// A version number that rises when a verdict is confirmed, or comes into doubt.
+  /// A version number that rises when a verdict is confirmed.
   private(set) var revision: UInt64 = 0
-
-  mutating func follow(_ quorum: VoterSet?, in context: borrowing EngineContext) { voters.follow(quorum, in: context) }
 
   mutating func noteUnwitnessedDeath(at now: Instant) { since = since ?? now }
 
   mutating func noteFirstWitness() { revision += 1 }
 
-  mutating func noteFailure(of probe: Probe, in context: borrowing EngineContext) {
-    let before = voters.cutSince
-    voters.noteFailure(of: probe, in: context)
-    if voters.cutSince != before { revision += 1 }
-  }
-
-  mutating func noteEqualList(of peer: NodeID, in context: borrowing EngineContext) {
-    let before = voters.cutSince
-    voters.noteEqualList(of: peer, in: context)
-    if since.take() != nil || voters.cutSince != before { revision += 1 }
-  }
+  mutating func noteEqualList() { if since.take() != nil { revision += 1 } }
 }
 
 extension FailureDetector {
@@ -34,10 +21,10 @@ extension FailureDetector {
   /// doubt.
   func doubted(in context: borrowing EngineContext) -> [NodeID] {
     guard context.uses(.nackWitnesses) else { return [] }
-    let cutSince = doubts.voters.cutSince
+    let cutSince = voterReach.cutSince
     var doubted = suspicions.subjects.filter { subject in
       let evidence = suspicions[subject]?.evidence
-      return evidence?.isWitnessed == false || doubts.voters.doubts(evidence, in: context)
+      return evidence?.isWitnessed == false || cutSince != nil && !voterReach.hasVoter(evidence, in: context)
     }
     for cut in unreachableRegions.entries where !cut.isBypassed && (!cut.isWitnessed || cutSince != nil) {
       context.members.locations.forEachMember(ofRegion: cut.region) { doubted.append(context.members.id($0)) }
@@ -52,9 +39,20 @@ extension FailureDetector {
     return doubted
   }
 
+  /// Returns the members that have been silent or dead for so short a time that this member may not have noticed yet that
+  /// it is cut off from the voters.
+  func pendingVerdicts(in context: borrowing EngineContext) -> [NodeID] {
+    guard context.uses(.nackWitnesses) else { return [] }
+    return voterReach.pending.map(\.subject).filter { subject in
+      if let suspicion = suspicions[subject] { return !voterReach.hasVoter(suspicion.evidence, in: context) }
+      guard let index = context.members.find(subject), context.members.status(index) == .dead else { return false }
+      return !voterReach.hasVoter(context.members.evidence(index), in: context)
+    }
+  }
+
   private func doubtsDeath(of index: SlotIndex, in context: borrowing EngineContext) -> Bool {
     let (diedAt, evidence) = (context.members.table.buriedAt(index), context.members.evidence(index))
-    if let since = doubts.voters.cutSince, diedAt >= since, doubts.voters.doubts(evidence, in: context) { return true }
+    if let since = voterReach.cutSince, diedAt >= since, !voterReach.hasVoter(evidence, in: context) { return true }
     guard let since = doubts.since, diedAt >= since else { return false }
     return context.members.table.isDecidedHere(index) && evidence?.isWitnessed == false
   }

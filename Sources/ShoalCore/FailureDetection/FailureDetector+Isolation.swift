@@ -39,6 +39,7 @@ extension FailureDetector {
       context.outbox.found(.silenceEnded(silence), about: sender)
     }
     recentContacts.heard(sender, at: context.now)
+    voterReach.heard(sender, in: context)
     lastCallPings = 0
     sweep?.survivors.note(sender)
     guard context.isIsolated else { return }

@@ -292,7 +292,7 @@ extension FailureDetector {
     closeStream(of: probe, in: &context)
     noteForSweep(probe, in: &context)
     likelyHelpers.noteFailure(of: probe)
-    doubts.noteFailure(of: probe, in: context)
+    voterReach.noteFailure(of: probe, in: context)
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
     let paths = evidence(of: probe, in: context).paths

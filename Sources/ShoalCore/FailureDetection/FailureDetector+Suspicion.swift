@@ -12,6 +12,7 @@ extension FailureDetector {
       return
     }
     context.counters.suspicionsRaised += 1
+    voterReach.noteVerdict(on: subject, at: context.now)
     let claim = MembershipUpdate.Claim(id: subject, incarnation: context.members.incarnation(index))
     guard context.uses(.privatePhase) else {
       guard context.members.status(index) == .alive else { return }
@@ -41,6 +42,7 @@ extension FailureDetector {
       support(index, evidence: evidence, in: &context)
       return
     }
+    if suspicions[subject] == nil { voterReach.noteVerdict(on: subject, at: context.now) }
     let role = role(in: evidence, in: context)
     let isBystander = role == .bystander && context.uses(.jury)
     suspicions[subject] = Suspicion(

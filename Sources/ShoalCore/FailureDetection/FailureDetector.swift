@@ -19,6 +19,7 @@ struct FailureDetector {
   var health: LocalHealth
   var networkProof = NetworkProof()
   var doubts = Doubts()
+  var voterReach = VoterReach()
   /// Until this time, a refused connection does not shorten a suspicion. In a mass join, a leave reaches some members
   /// late, and the helpers of a probe may all be among them.
   private(set) var distrustsRefusalsUntil = Instant.zero
@@ -103,7 +104,10 @@ struct FailureDetector {
       accused(change.index, in: &context)
       if !change.wasLiving { noteRingChange(change.index, in: &context) }
     case .died, .left:
-      suspicions[context.members.id(change.index)] = nil
+      let subject = context.members.id(change.index)
+      let isNew = change.before == .alive && suspicions[subject] == nil && change.origin.source != .here
+      if change.kind == .died, isNew { voterReach.noteVerdict(on: subject, at: context.now) }
+      suspicions[subject] = nil
       noteRingChange(change.index, in: &context)
     case .completed, .repeated: break
     }

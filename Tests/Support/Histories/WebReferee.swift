@@ -47,7 +47,9 @@ private final class WebReferee: @unchecked Sendable {
 
   func judge(_ history: WebHistory) async throws {
     try await cluster.run(for: Self.stepTime)
-    guard site.balancers.allSatisfy({ $0.backends?.count == 3 }) else { throw Breach(.playable, "backends are missing") }
+    guard site.balancers.allSatisfy({ $0.backends?.count == 3 }) else {
+      throw Breach(.playable, "backends are missing")
+    }
     cluster.task { [self] in
       while true {
         for member in running.map(\.myself) where !member.impairments.contains(.starting) {
