@@ -93,15 +93,31 @@ paths:
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Eviction"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /v1/pool:
+    get:
+      operationId: getPool
+      tags: [Members]
+      summary: "Returns the members that should get calls, and the owners of a key."
+      parameters:
+        - $ref: "#/components/parameters/tag"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/ifNoneMatch"
+        - {name: key, in: query, schema: {type: string}, description: A key whose owners the answer ranks.}
+        - {name: after, in: query, schema: {type: string}, description: "A known version. With wait, the answer comes when the pool has another one."}
+      responses:
+        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}}
+        "304": {description: The pool still has the known version.}
+        default: {$ref: "#/components/responses/Error"}
   /v1/pick:
     get:
       operationId: pickMember
       tags: [Members]
       summary: Chooses an available member.
-      description: "The headers Shoal-Member, Shoal-Address, Shoal-Service and Shoal-Doubtful repeat the answer for proxies."
+      description: "The headers Shoal-Member, Shoal-Address, Shoal-Service, Shoal-Doubtful and Shoal-Held repeat the answer for proxies."
       parameters:
         - $ref: "#/components/parameters/tag"
         - $ref: "#/components/parameters/trusted"
+        - {name: pool, in: query, schema: {type: boolean}, description: "Chooses among the members of the pool, also if they are only held."}
         - {name: rule, in: query, schema: {type: string, enum: [weighted, nearest, consistent]}, description: "Default weighted. consistent needs a key, and the others take none."}
         - {name: key, in: query, schema: {type: string}, description: Gets the same member while that is available.}
       responses:
@@ -1015,6 +1031,31 @@ components:
         metadataVersion: {type: integer, format: int64}
         release: {type: string, description: Its release of Shoal.}
         self: {type: boolean, description: Whether this is the agent that answers.}
+    Pool:
+      type: object
+      required: [members, held, doubtful, version, agent]
+      properties:
+        members: {type: array, items: {$ref: "#/components/schemas/Member"}, description: "The members that should get calls, whatever their status. Sorted by name."}
+        held: {type: boolean, description: "Whether too few members are available, so that the pool keeps those that served last."}
+        doubtful: {type: boolean, description: Whether the agent sees failures that are not confirmed.}
+        owners: {type: array, items: {$ref: "#/components/schemas/Member"}, description: The owner of the key and its successors. Absent without a key.}
+        version: {type: string, description: Changes with the pool.}
+        agent: {type: string, description: The id of the agent that has answered.}
+        unknownFor: {type: number, description: "For an empty pool at an agent that has just started: the seconds for which it may lack members that served last."}
+    RolePool:
+      type: object
+      required: [role, size, available, held, checked, failing, drained, dead, down]
+      properties:
+        role: {type: string, description: A value of the tag role.}
+        size: {type: integer, description: "The members that live, have died or are held."}
+        available: {type: integer}
+        held: {type: boolean}
+        checked: {type: boolean, description: Whether members have a health check.}
+        failing: {type: array, items: {type: string}, description: The undrained members whose check fails or has not passed yet.}
+        drained: {type: array, items: {type: string}}
+        dead: {type: array, items: {type: string}}
+        down: {type: boolean, description: Whether failures have left no member that passes its check.}
+        lastGood: {type: string, description: The only member that passes its check while others fail theirs.}
     MemberList:
       type: object
       required: [members, fingerprint, converged, isolated]
@@ -1367,6 +1408,7 @@ components:
         level: {type: string, description: "well (healthy), degraded or failing."}
         summary: {type: string}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: The worst first.}
+        pools: {type: array, items: {$ref: "#/components/schemas/RolePool"}, description: One for each value of the tag role. Absent without that tag.}
     Finding:
       type: object
       required: [level, cause, effect, remedy]

@@ -3,6 +3,7 @@ import ArgumentParser
 import Foundation
 import ShoalAdmin
 import ShoalCore
+import ShoalOptions
 
 struct WatchCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

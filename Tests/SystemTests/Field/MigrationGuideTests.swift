@@ -10,7 +10,7 @@ extension DataFieldTests {
       try await FieldNetwork.run { network in
         let folder = network.folder
         let script = try OperatedCluster.blocks(
-          "sh", under: "Run a command when members change", in: "reference/AGENT")[0]
+          "sh", under: "Put workers behind nginx", in: "guides/HEALTH_CHECKS")[1]
           .replacing("/etc/nginx/conf.d", with: folder).replacing("nginx -s", with: "nginx -c \(folder)/nginx.conf -s")
         try "\(script)\ncat \(folder)/web.conf >> \(folder)/runs".write(
           toFile: "\(folder)/update", atomically: true, encoding: .utf8)

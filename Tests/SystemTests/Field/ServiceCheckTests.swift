@@ -35,7 +35,7 @@ extension FieldTests {
               "http://\(address):9000/health", "--check-starts-unavailable",
             ])
         }
-        try OperatedCluster.blocks("sh", under: "Run a command when members change", in: "reference/AGENT")[0]
+        try OperatedCluster.blocks("sh", under: "Put workers behind nginx", in: "guides/HEALTH_CHECKS")[1]
           .replacing("/etc/nginx/conf.d", with: folder).replacing("nginx -s", with: "nginx -c \(folder)/nginx.conf -s")
           .write(toFile: "\(folder)/update", atomically: true, encoding: .utf8)
         try network.on("n1", "echo 'upstream web { server 127.0.0.1:1 down; }' > \(folder)/web.conf")
@@ -45,7 +45,7 @@ extension FieldTests {
         let watching = "server { listen 8081; location / { proxy_pass http://web; proxy_next_upstream off; } }"
         try network.startNginx("include \(folder)/web.conf; \(watching) \(picking.joined())", on: "n1", reloads: true)
         try network.startScript(
-          "exec shoal watch --tag role=web --available --trusted -- sh update", on: "n1", as: "watch")
+          "exec shoal watch --tag role=web --pool -- sh update", on: "n1", as: "watch")
         func awaitAnswers(from names: String) async throws {
           for port in [8080, 8081] {
             try await network.until("\(names) answer at \(port)") {

@@ -93,6 +93,19 @@ class Calls(unittest.TestCase):
             self.assertEqual(names(**filters, page_size=1), [])
         self.fails(grpc.StatusCode.INVALID_ARGUMENT, a.ListMembers, pb.ListMembersRequest(statuses=[9]))
 
+    def test_pool(self):
+        """Both agents rank a key's owners alike, and a watch begins with the present pool."""
+        request = pb.PoolRequest(tags={"role": "test"}, key="user:7")
+        pool = a.GetPool(request)
+        self.assertEqual([member.name for member in pool.members], ["a", "b"])
+        self.assertFalse(pool.held or pool.doubtful)
+        watch = b.WatchPool(request)
+        self.assertEqual([member.id for member in next(watch).owners], [member.id for member in pool.owners])
+        watch.cancel()
+        self.assertEqual(len(pool.owners), 2)
+        self.assertFalse(a.GetPool(pb.PoolRequest(tags={"role": "test"})).owners)
+        self.assertFalse(a.GetPool(pb.PoolRequest(tags={"role": "web"})).members)
+
     def test_member_pages(self):
         """Members and the first events come in pages."""
         first = a.ListMembers(pb.ListMembersRequest(page_size=1))
