@@ -45,11 +45,12 @@ import Testing
   }
 
   @Test("a data folder without storage for entries gets a warning", arguments: [true, false])
-  func dataDirectory(isSet: Bool) async throws {
+  func dataDirectory(hasStorage: Bool) async throws {
     try await withStores(1, copies: 1) { configuration in
-      if isSet { configuration.dataDirectory = "data" }
+      configuration.dataDirectory = "data"
+      if !hasStorage { configuration.entryStorage = nil }
     } test: { cluster in
-      #expect(cluster.timeline.contains { $0.contains("dataDirectory keeps no entries") } == isSet)
+      #expect(cluster.timeline.contains { $0.contains("dataDirectory keeps no entries") } != hasStorage)
     }
   }
 }

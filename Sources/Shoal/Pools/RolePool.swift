@@ -83,7 +83,7 @@ package struct RolePool: Codable, Sendable, Hashable {
     }
     if !dead.isEmpty { causes.append("\(ClusterHealthInputs.list(dead)) died") }
     return ClusterHealth.Finding(
-      level: .degraded, cause: "No member with role=\(role) is healthy: \(causes.joined(separator: ", and ")).",
+      level: .degraded, cause: "No member with role=\(role) is healthy: \(causes.joined(separator: "; ")).",
       effect: held ? "Its pool keeps the members that served last." : "Calls to its pool find no healthy member.",
       remedy: "Run \"shoal why \(first)\"."
         + (dead.isEmpty ? "" : " Run \"shoal evict NAME\" for each member that is gone for good."))

@@ -104,7 +104,7 @@ function drawCard(members) {
   const card = entry.card ??= make('article');
   setClass(card, `card ${process.standing}`);
   const data = [members.map(dismissal), process.why, process.since, diagnose(process, lostZone), cutOf(entry), role,
-    noteOf(entry)];
+    ownWordsOf(entry)];
   renew(card, data, () => makeCard(members));
   return card;
 }
@@ -120,7 +120,7 @@ function makeCard(members) {
       isOne ? nameButton(entry.name) : `${members.length} members of ${place}`), dismiss),
     make('p', { className: 'cause' }, process.standing, ...(process.since ? [' for ', age(process.since)] : []),
       `: ${cause}`),
-    make('p', { className: 'why' }, ...(isOne ? [visible(noteOf(entry) || (process.why ?? ''))]
+    make('p', { className: 'why' }, ...(isOne ? [visible(ownWordsOf(entry) || (process.why ?? ''))]
       : members.flatMap(({ name }) => [nameButton(name), ' ']))),
     make('p', {}, advice),
     ...(isOne ? [make('div', { className: 'buttons' }, offerForCard(entry))] : []),

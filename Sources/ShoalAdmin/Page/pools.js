@@ -1,5 +1,5 @@
 // One card for each value of the tag `role`. A pool with health checks stands under "Needs attention" while it has
-// members in trouble, in place of their own cards. All other pools stand in a row above.
+// members in trouble, in place of their own cards. All other pools stand in a row below.
 
 const poolCards = new Map();
 const allPools = () => status.health?.pools ?? [];
@@ -13,7 +13,7 @@ const askLimit = 8;
 
 // Returns a member's own words on its trouble: the error of its check, or the reason of its drain. Only the member
 // knows them, so the agent asks it, again every five seconds while they are shown.
-function noteOf({ name, process }) {
+function ownWordsOf({ name, process }) {
   if (!['impaired', 'draining'].includes(process.standing)) return '';
   if (!document.hidden && !(Date.now() - process.askedAt < 5000)) {
     process.askedAt = Date.now();
@@ -45,7 +45,7 @@ function drawPoolCard(pool, members) {
     : 'impaired';
   setClass(card, `card pool ${tone}`);
   const facts = members.map((entry, place) => ({
-    entry, cause: `${entry.process.standing}: ${causeOf(entry.process)}`, note: place < askLimit ? noteOf(entry) : '',
+    entry, cause: `${entry.process.standing}: ${causeOf(entry.process)}`, note: place < askLimit ? ownWordsOf(entry) : '',
   }));
   const data = [pool, members.map(dismissal), facts.map(({ cause, note }) => [cause, note])];
   renew(card, data, () => makePoolCard(pool, facts, tone));
