@@ -35,7 +35,7 @@ import Testing
     for operation in ClientOperation.allCases {
       do { _ = try await budgets.admit(operation, bytes: 0) } catch { refused.append(operation) }
     }
-    #expect(refused == [.ask, .acquireLock, .takeJob, .fetchBatch, .awaitChange])
+    #expect(refused == [.watchPool, .ask, .acquireLock, .takeJob, .fetchBatch, .awaitChange])
     places.removeFirst()
     #expect(try await budgets.admit(.takeJob, bytes: 0) != nil)
     withExtendedLifetime(places) {}

@@ -37,7 +37,10 @@ import Testing
       living: MemberLists.sorted(members.map(\.0).filter(\.status.isLiving), keepingResponsiveness: true))
     view.now = instant(now)
     view.history = {
-      PoolHistory(processes: members.map { .init($0, since: instant($1)) }, doubtfulSince: doubtfulSince.map(instant))
+      PoolHistory(
+        processes: members.map {
+          .init($0, since: instant($1), droppedOutAt: !$0.isDrained && $0.impairments.isEmpty ? nil : .zero)
+        }, doubtfulSince: doubtfulSince.map(instant))
     }
     return PoolRule(panicThreshold: threshold, holdTime: hold).shownPool(tagged: tags, in: view)
   }

@@ -64,6 +64,32 @@ import Testing
     }
   }
 
+  @Test("a member that left long before the others dropped out is not held", arguments: [true, false])
+  func scaleDown(isDrained: Bool) async throws {
+    struct Sick: Error {}
+    try await run { cluster, _, followers in
+      let sickAt = cluster.elapsed + .seconds(isDrained ? 1_000 : 25)
+      try await cluster.restart(4) { $0.healthCheck = HealthCheck { if cluster.elapsed > sickAt { throw Sick() } } }
+      await cluster.leave(3)
+      try await cluster.run(for: .seconds(25))
+      if isDrained { try await cluster[4].drain() }
+      try await cluster.run(for: .seconds(15))
+      #expect(followers.allSatisfy { $0.names == (isDrained ? [] : ["node-4"]) })
+    }
+  }
+
+  @Test("a caller that has just started takes no survivor for a replacement")
+  func youngCaller() async throws {
+    try await run { cluster, _, _ in
+      let member = try await cluster.addMember { $0.panicThreshold = 0.6 }
+      let client = try await cluster.connectClient("young", through: [0]) { $0.panicThreshold = 0.6 }
+      try await cluster.run(for: .seconds(2))
+      await cluster.leave(3)
+      try await cluster.run(for: .seconds(3))
+      #expect(member.pool(tagged: Self.tags).isHeld && client.pool(tagged: Self.tags).isHeld)
+    }
+  }
+
   @Test("a member and a client that are cut off keep their pool beyond the hold time, and say so")
   func cutOff() async throws {
     try await run { cluster, client, followers in

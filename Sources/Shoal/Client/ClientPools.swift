@@ -20,6 +20,7 @@ final class ClientPoolMemory: Sendable {
   }
 
   private let state = Mutex(State())
+  private let dropouts = PoolDropouts()
   private let keepTime: Nanoseconds
 
   init(holdTime: Duration) { keepTime = Nanoseconds(holdTime) + PoolRule.togetherTime }
@@ -29,18 +30,23 @@ final class ClientPoolMemory: Sendable {
     state.withLock { state in
       // A new home counts once it has sent its list.
       let (wasCurrent, isCurrent) = (state.homelessSince == nil, hasHome && !list.isEmpty)
-      state.list = list
+      let isFirstList = exchange(&state.list, with: list).isEmpty
       if isCurrent { state.lastFromHome = list }
       state.homelessSince = isCurrent ? nil : state.homelessSince ?? now
       if !events.isEmpty { note(events, in: &state, at: now) }
+      if isFirstList { state.arrivals = [:] }
       return wasCurrent != isCurrent
     }
   }
 
   private func note(_ events: [MeshEvent], in state: inout State, at now: Instant) {
     var arrived: Set<NodeID> = []
+    let before = dropouts.all
+    dropouts.follow(events, at: now)
     for event in events {
-      if case .left(let member) = event { state.departed.append(.init(member, since: now)) }
+      if case .left(let member) = event {
+        state.departed.append(.init(member, since: now, droppedOutAt: before[member.id]))
+      }
       if case .joined(let member) = event { arrived.insert(member.id) }
     }
     for id in arrived { state.arrivals[id] = now }
@@ -75,9 +81,11 @@ final class ClientPoolMemory: Sendable {
     view.isDoubtful = state.homelessSince != nil
     view.trusted = view.isDoubtful ? MemberLists.sorted(state.lastFromHome) : nil
     view.now = now
-    view.history = { [trusted = view.trusted ?? living] in
+    view.history = { [trusted = view.trusted ?? living, dropouts = dropouts.all] in
       let ids = Set(trusted.map(\.id))
-      let present = trusted.map { PoolHistory.Process($0, since: state.arrivals[$0.id] ?? .zero) }
+      let present = trusted.map {
+        PoolHistory.Process($0, since: state.arrivals[$0.id] ?? .zero, droppedOutAt: dropouts[$0.id])
+      }
       return PoolHistory(
         processes: present + state.departed.filter { !ids.contains($0.member.id) }, doubtfulSince: state.homelessSince)
     }

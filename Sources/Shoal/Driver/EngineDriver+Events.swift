@@ -33,7 +33,9 @@ extension EngineDriver {
   private func publish(_ events: [EngineEvent]) {
     let now = events.isEmpty ? .zero : runtime.monotonic
     for event in events { times.observe(event, at: now) }
-    publisher.publish(events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }) { state in
+    let published = events.isEmpty ? [] : events.map { MeshEvent($0, judged: judged) }
+    if !published.isEmpty { publisher.dropouts.follow(published, at: now) }
+    publisher.publish(published) { state in
       state.security = datagrams.counters
       state.transport = reporter.counters
       state.times = times.totals

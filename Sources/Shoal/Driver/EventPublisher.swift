@@ -66,6 +66,7 @@ final class EventPublisher: Sendable {
   let doubt = ViewCache<Bool>()
   let trustedMembers = ViewCache<[Member]>()
   let poolHistory = ViewCache<PoolHistory>()
+  let dropouts = PoolDropouts()
   let pools: CandidatePools
   let load = CPUUsageMeter()
   let results = ComponentResults()

@@ -23,23 +23,17 @@ extension Mesh {
 
   package var poolRule: PoolRule { publisher.pools.rule }
 
-  /// For how much longer an empty pool may lack members that this process would hold if it had started earlier. Nil after
-  /// the hold time, and if an operator has drained or evicted a member of the pool.
-  package func timeWithoutHistory(ofPoolTagged tags: [String: String]) -> Duration? {
+  /// For how much longer a pool may lack members that this process would hold if it had started earlier; nil after the hold
+  /// time.
+  package var timeWithoutPoolHistory: Duration? {
     let now = driver.runtime.now
     let start = driver.read { [id] in $0.statusStart(of: id, at: now) } ?? .zero
     let rest = poolRule.holdTime - .nanoseconds(now.monotonic.since(start))
-    let isWithdrawn = (members + departed).contains { $0.standing == .withdrawn && $0.has(tags: tags) }
-    return rest > .zero && !isWithdrawn ? rest : nil
+    return rest > .zero ? rest : nil
   }
 
   /// The pools of the values of the tag `role`.
-  package var rolePools: [RolePool] {
-    let (departed, now) = (departed.filter { $0.tags["role"] != nil }, driver.runtime.now)
-    let times = driver.read { engine in departed.map { engine.statusStart(of: $0.id, at: now) ?? .zero } }
-    let latestLast = departed.indices.sorted { times[$0] < times[$1] }.map { departed[$0] }
-    return RolePool.all(in: driver.poolView, departed: latestLast, by: poolRule)
-  }
+  package var rolePools: [RolePool] { RolePool.all(in: driver.poolView, departed: departed, by: poolRule) }
 }
 
 extension EngineDriver {
@@ -61,8 +55,14 @@ extension EngineDriver {
     let (trusted, since) = (verdicts.trustedMembers, Dictionary(starts) { first, _ in first })
     let ids = Set(trusted.map(\.id))
     let all = trusted + departed.filter { !ids.contains($0.id) }
+    let (dropouts, seniority) = (publisher.dropouts.all, read { $0.myself.seniority })
+    let processes = all.map { member in
+      let isElder = member.status.isLiving && member.seniority <= seniority
+      return PoolHistory.Process(
+        member, since: isElder ? .zero : since[member.id] ?? .zero, droppedOutAt: dropouts[member.id])
+    }
     return PoolHistory(
-      processes: all.map { .init($0, since: since[$0.id] ?? .zero) },
+      processes: processes,
       doubtfulSince: verdicts.doubted.compactMap { since[$0] }.min())
   }
 }

@@ -50,7 +50,7 @@ package final class CandidatePools: Sendable {
       reachable.remove(member.id)
       impaired.remove(member.id)
       let standing = member.standing
-      guard standing == .available || standing == .impaired, member.has(tags: query.tags) else { return false }
+      guard standing.isAnswering, member.has(tags: query.tags) else { return false }
       reachable.insert(member.id)
       if standing == .impaired { impaired.insert(member.id) }
       return true

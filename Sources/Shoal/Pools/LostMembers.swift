@@ -1,7 +1,7 @@
 import ShoalCore
 
-/// The absent members of a pool that served last. It follows from the tombstones, so a pool needs no memory of its own,
-/// and a caller that first asks during an outage gets the same answer as a caller that has followed the pool.
+/// The absent members of a pool that served last. It follows from what is known of each process, so a pool needs no
+/// memory of its own, and a caller that first asks during an outage gets the same answer as a caller that has followed the pool.
 struct LostMembers {
   private typealias Process = PoolHistory.Process
 
@@ -25,8 +25,9 @@ struct LostMembers {
     func isRecent(_ process: Process) -> Bool {
       holdTime > 0 && (process.member.status.isLiving || clock.since(process.since) < holdTime)
     }
-    let absent = history.processes.filter { $0.member.standing == .absent && isRecent($0) && $0.has(tags: tags) }
-    guard !absent.isEmpty else { return }
+    let tagged = history.processes.filter { $0.has(tags: tags) }
+    let absent = tagged.filter { $0.member.standing == .absent && isRecent($0) }
+    guard !absent.isEmpty, let last = tagged.compactMap({ $0.lastAvailable(now: now) }).max() else { return }
     let names = Dictionary(grouping: history.processes.sorted(by: Self.isNewer), by: \.member.name)
     let addresses = Dictionary(grouping: history.processes, by: \.member.endpoint)
     let losses = absent.compactMap { process -> Loss? in
@@ -42,17 +43,14 @@ struct LostMembers {
         member: member, time: member.status.isLiving ? now : process.since,
         isRestarting: newest.id != member.id && newest.status.isLiving)
     }
-    guard let last = losses.map(\.time).max() else { return }
     let together = losses.filter { $0.isRestarting || last.since($0.time) < PoolRule.togetherTime }
-    let newcomers = history.processes.filter { process in
-      process.member.standing == .available && process.has(tags: tags) && names[process.member.name]?.count == 1
-    }
+    let newcomers = tagged.filter { $0.member.standing.isAnswering && names[$0.member.name]?.count == 1 }
     let held = Self.unreplaced(together, by: newcomers.map(\.since))
     members = held.map(\.member)
 
     let departures = losses.filter { !$0.member.status.isLiving }.map(\.time)
     var ends = history.doubtfulSince == nil ? departures.map { $0 + holdTime } : []
-    if departures.count < losses.count { ends += departures.map { $0 + PoolRule.togetherTime } }
+    if last == now { ends += departures.map { $0 + PoolRule.togetherTime } }
     validUntil = ends.filter { $0 > now }.min()
   }
 

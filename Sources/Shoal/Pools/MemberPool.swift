@@ -8,8 +8,9 @@ import Synchronization
 ///   let mine = shards.filter { pool.owner(of: $0)?.id == mesh.id }
 /// }
 /// ```
-/// A pool does not become empty by a fault. If no member is available, or fewer than
+/// If no member is available, or fewer than
 /// `MeshConfiguration.panicThreshold` asks for, it keeps the members that served last, and `isHeld` says so.
+/// A member that has died or left is held for `MeshConfiguration.poolHoldTime`.
 public struct MemberPool: Sendable {
   /// The members that should get calls, sorted by name. A member whose failure is not confirmed stays among them.
   /// `Member.isAvailable` is false for it, and for a member that is only held.

@@ -18,7 +18,7 @@ package struct PoolRule: Sendable {
   /// How long a pool keeps a member that has died or left.
   package let holdTime: Duration
 
-  /// Members that go within this time before the last one count as lost together. Earlier ones did not serve last.
+  /// A member has served last if it went at most this long before the pool's latest member stopped being available.
   static let togetherTime = Nanoseconds.seconds(15)
 
   package init(panicThreshold: Double = 0, holdTime: Duration = .zero) {
@@ -44,7 +44,7 @@ package struct PoolRule: Sendable {
   ///
   /// - Parameter lost: absent members that served last.
   package func serving(_ members: [Member], lost: [Member] = []) -> [Member] {
-    let answering = members.filter { $0.standing == .available || $0.standing == .impaired }
+    let answering = members.filter(\.standing.isAnswering)
     let available = answering.filter { $0.standing == .available }
     guard isShort(available: available.count, of: answering.count + lost.count) else { return available }
     return lost.isEmpty ? answering : MemberLists.sorted(answering + lost, keepingResponsiveness: true)
@@ -81,6 +81,9 @@ package enum PoolStanding: Sendable {
   case starting
   /// An operator has drained or evicted it.
   case withdrawn
+
+  /// Whether the member is there, and has served.
+  var isAnswering: Bool { self == .available || self == .impaired }
 }
 
 extension Member {

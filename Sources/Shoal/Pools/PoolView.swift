@@ -19,15 +19,26 @@ package struct PoolHistory: Sendable {
   package struct Process: Sendable {
     /// The process by confirmed verdicts alone.
     package var member: Member
-    /// When it got its status.
+    /// When it died or left. For a living process: when it joined, or zero if that was before the caller did.
     package let since: Instant
+    /// When an impairment or a drain took it out; zero if it was never seen available, and nil without either.
+    let droppedOutAt: Instant?
     /// The member's tags, decoded once.
     private let tags: [String: String]
 
-    package init(_ member: Member, since: Instant) {
+    package init(_ member: Member, since: Instant, droppedOutAt: Instant? = nil) {
       self.member = member
       self.since = since
+      self.droppedOutAt = droppedOutAt
       tags = member.tags
+    }
+
+    /// Returns when the process was last available; nil while it is.
+    func lastAvailable(now: Instant) -> Instant? {
+      if member.impairments.contains(.starting) { return .zero }
+      if let droppedOutAt { return droppedOutAt }
+      guard member.status.isLiving else { return since }
+      return member.standing == .available ? nil : now
     }
 
     func has(tags wanted: [String: String]) -> Bool { wanted.allSatisfy { tags[$0] == $1 } }

@@ -25,10 +25,10 @@ package struct RolePool: Codable, Sendable, Hashable {
   package let lastGood: String?
 
   /// Returns the pools of all roles, sorted by role.
-  ///
-  /// - Parameter departed: the members that died or left, the latest last.
   package static func all(in view: PoolView, departed: [Member], by rule: PoolRule) -> [RolePool] {
-    func byRole(_ members: [Member]) -> [String?: [Member]] { Dictionary(grouping: members) { $0.tags["role"] } }
+    func byRole(_ members: [Member]) -> [String?: [Member]] {
+      Dictionary(grouping: members) { $0.tags["role"].flatMap { $0.isEmpty ? nil : $0 } }
+    }
     let names = Set(view.living.map(\.name))
     let (living, trusted) = (byRole(view.living), view.trusted.map(byRole))
     let gone = byRole(departed.filter { !names.contains($0.name) })
@@ -39,16 +39,16 @@ package struct RolePool: Codable, Sendable, Hashable {
       var part = view
       part.living = living[role] ?? []
       part.trusted = trusted.map { $0[role] ?? [] }
-      let pool = RolePool(
-        role, rule.pool(tagged: ["role": role], in: part), living: part.living, gone: gone[role] ?? [])
+      let pool = RolePool(role, in: part, gone: gone[role] ?? [], by: rule)
       return pool.size > 0 ? pool : nil
     }
   }
 
-  /// - Parameter gone: the departed members whose names no living member has, the latest last.
-  private init(_ role: String, _ pool: MemberPool, living: [Member], gone: [Member]) {
+  /// - Parameter gone: the departed members whose names no living member has.
+  private init(_ role: String, in view: PoolView, gone: [Member], by rule: PoolRule) {
+    let (pool, living) = (rule.pool(tagged: ["role": role], in: view), view.living)
     func names(_ members: some Sequence<Member>) -> [String] { Set(members.map(\.name)).sorted() }
-    let latest = Dictionary(gone.map { ($0.name, $0) }) { _, later in later }.values
+    let latest = Dictionary(gone.map { ($0.name, $0) }) { $0.seniority > $1.seniority ? $0 : $1 }.values
     let undrained = living.filter { !$0.isDrained }
     let passing = undrained.filter { !$0.failsCheck }
     self.role = role
@@ -59,10 +59,24 @@ package struct RolePool: Codable, Sendable, Hashable {
     checked = (living + gone).contains(where: \.hasCheck)
     failing = names(undrained.filter(\.failsCheck))
     drained = names(living.filter(\.isDrained))
-    let hasDiedOut = gone.last.map { $0.status == .dead && $0.hasCheck && !$0.isDrained } ?? false
-    down = passing.isEmpty && (!failing.isEmpty || hasDiedOut)
+    let failed = latest.filter { $0.status == .dead && $0.hasCheck && !$0.isDrained }
+    down = passing.isEmpty && (!failing.isEmpty || Self.wentLast(anyOf: failed, role: role, in: view))
     let good = passing.filter { $0.status == .alive && !$0.flags.contains(.leaving) }
     lastGood = good.count == 1 && !failing.isEmpty ? good[0].name : nil
+  }
+
+  /// Whether one of some dead members was among the last of its pool to go. Otherwise an operator has ended the pool, by
+  /// stopping or draining the rest.
+  private static func wentLast(anyOf dead: [Member], role: String, in view: PoolView) -> Bool {
+    guard !dead.isEmpty, let history = view.history?() else { return false }
+    let ids = Set(dead.map(\.id))
+    let processes = history.processes.filter { $0.has(tags: ["role": role]) && $0.member.leaveReason != .evicted }
+    let last = processes.compactMap { $0.lastAvailable(now: view.now) }.max() ?? .zero
+    return processes.contains { process in
+      // A death that is not confirmed yet shows as a living member.
+      ids.contains(process.member.id)
+        && (process.member.status.isLiving || last.since(process.since) < PoolRule.togetherTime)
+    }
   }
 
   /// The pool in a few words, such as "web: 5 of 6 available".
@@ -84,7 +98,7 @@ package struct RolePool: Codable, Sendable, Hashable {
     if !dead.isEmpty { causes.append("\(ClusterHealthInputs.list(dead)) died") }
     return ClusterHealth.Finding(
       level: .degraded, cause: "No member with role=\(role) is healthy: \(causes.joined(separator: "; ")).",
-      effect: held ? "Its pool keeps the members that served last." : "Calls to its pool find no healthy member.",
+      effect: held ? "The pool keeps the members that served last." : "Calls to the pool find no healthy member.",
       remedy: "Run \"shoal why \(first)\"."
         + (dead.isEmpty ? "" : " Run \"shoal evict NAME\" for each member that is gone for good."))
   }

@@ -22,6 +22,8 @@ package struct PoolReport: Codable, Sendable, Hashable {
   /// For an empty pool at an agent that has just started: the seconds for which it may not know who served last. Otherwise
   /// absent.
   package var unknownFor: Double?
+  /// With `unknownFor`: the names of the members with the tags that are drained or evicted.
+  package var withdrawn: [String]?
 
   package init(_ pool: MemberPool, key: String?, at mesh: Mesh) {
     let owners = key.map { pool.owners(of: $0) }

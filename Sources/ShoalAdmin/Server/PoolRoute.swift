@@ -38,9 +38,10 @@ struct PoolRoute: Sendable {
 
   private func report(tagged tags: [String: String], key: String?) -> PoolReport {
     var report = PoolReport(mesh.pool(tagged: tags), key: key, at: mesh)
-    if report.members.isEmpty {
-      report.unknownFor = mesh.timeWithoutHistory(ofPoolTagged: tags).map { $0 / .seconds(1) }
-    }
+    guard report.members.isEmpty, let rest = mesh.timeWithoutPoolHistory else { return report }
+    report.unknownFor = rest / .seconds(1)
+    let withdrawn = (mesh.members + mesh.departed).filter { $0.standing == .withdrawn && $0.has(tags: tags) }
+    report.withdrawn = withdrawn.map(\.name)
     return report
   }
 }

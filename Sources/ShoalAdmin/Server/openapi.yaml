@@ -1042,6 +1042,7 @@ components:
         version: {type: string, description: Changes with the pool.}
         agent: {type: string, description: The id of the agent that has answered.}
         unknownFor: {type: number, description: "For an empty pool at an agent that has just started: the seconds for which it may lack members that served last."}
+        withdrawn: {type: array, items: {type: string}, description: "With unknownFor: the names of the members that are drained or evicted."}
     RolePool:
       type: object
       required: [role, size, available, held, checked, failing, drained, dead, down]

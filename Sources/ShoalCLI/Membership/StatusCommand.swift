@@ -24,7 +24,7 @@ struct StatusCommand: AsyncParsableCommand {
     var lines = report.findings.map { "\($0.level): \($0.cause) \($0.effect) \($0.remedy)" }
     if lines.isEmpty { lines = ["\(report.levelTitle): \(report.summary)"] }
     lines += (report.pools ?? []).map {
-      "  \($0.summary)\($0.held ? "; its pool keeps the members that served last" : "")"
+      "  \($0.summary)\($0.held ? "; the members that served last get its calls" : "")"
     }
     try StandardOutput.say(report, asJSON: json, or: lines.joined(separator: "\n"))
     if !report.findings.isEmpty { throw ExitCode.failure }

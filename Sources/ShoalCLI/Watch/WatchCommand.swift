@@ -15,8 +15,8 @@ struct WatchCommand: AsyncParsableCommand {
       repeated after 1 s, and then at growing intervals of up to a minute. While the agent is down, nothing runs; \
       the watch reconnects by itself. SIGINT or SIGTERM ends the watch and a running command.
 
-      For a load balancer, use --pool. It lists the members that should get calls, and a fault does not empty it: it \
-      keeps the members that served last, and the input then has "held": true.
+      For a load balancer, use --pool. It lists the members that should get calls, and if too few are available, it \
+      keeps the members that served last for a while, and the input then has "held": true.
 
       If no other member confirms a failure, the agent's own network may be at fault. The input then has "doubtful": true. \
       With --trusted or --pool, such failures do not change the list, and the input has no such mark.
@@ -51,8 +51,12 @@ struct WatchCommand: AsyncParsableCommand {
     guard !command.isEmpty else {
       throw ValidationError("Give a command after \"--\", as in \"shoal watch -- ./update.sh\".")
     }
-    guard !pool || filter.statuses.isEmpty else {
-      throw ValidationError("A pool chooses its members by itself; leave out --status.")
+    guard pool else { return }
+    guard filter.statuses.isEmpty, !filter.available, !filter.trusted else {
+      throw ValidationError("A pool chooses its members by itself; leave out --status, --available and --trusted.")
+    }
+    guard Set(filter.tags.map(\.name)).count == filter.tags.count else {
+      throw ValidationError("--tag names one tag twice, but a member has only one value for it.")
     }
   }
 
@@ -102,14 +106,13 @@ struct WatchCommand: AsyncParsableCommand {
     var last: (state: WatchedState, retryAt: ContinuousClock.Instant?)?
     // Whether the last run was told of doubts, and whether the log was.
     var doubt = (isMarked: false, isLogged: false)
-    // The agent process that has last told a pool with members.
-    var informant: NodeID?
+    var lastPool: PoolReport?
     var recheck: Task<Void, Never>?
     var (retryPause, lastObstacle): (Duration, String?) = (.seconds(1), nil)
     for await _ in changes {
       try await Task.sleep(for: Self.burst)
       let list: WatchedList
-      do { list = pool ? try await currentPool(informant: &informant) : try await currentList() } catch {
+      do { list = pool ? try await currentPool(after: &lastPool) : try await currentList() } catch {
         try Task.checkCancellation()
         // `follow` reports a lost connection.
         if (error as? AdminError)?.code != .noAgent, exchange(&lastObstacle, with: "\(error)") != "\(error)" {
@@ -162,14 +165,17 @@ struct WatchCommand: AsyncParsableCommand {
     return WatchedList(members: filter.select(from: report).members, isDoubtful: report.doubtful == true)
   }
 
-  /// - Throws: also while the pool is empty only because the agent has restarted, and lacks the members that served last.
-  private func currentPool(informant: inout NodeID?) async throws -> WatchedList {
+  /// Fetches the pool. An agent that has restarted does not know the members that served last, so the watch holds them.
+  ///
+  /// - Parameter last: the latest pool that an agent has vouched for.
+  private func currentPool(after last: inout PoolReport?) async throws -> WatchedList {
     let report = try await agent.client().pool(tagged: filter.tags.map { ($0.name, $0.value) })
-    if report.unknownFor != nil, let informant, informant != report.agent {
-      throw CommandFailure("The agent has restarted, and knows no member of the pool yet. Keeping the last list.")
+    if report.unknownFor != nil, let last, last.agent != report.agent {
+      let held = last.members.filter { report.withdrawn?.contains($0.name) != true }
+      return WatchedList(members: held, isDoubtful: report.doubtful, isHeld: !held.isEmpty)
     }
     if report.members.allSatisfy(\.isSelf) { _ = try await currentMembers() }
-    informant = report.members.isEmpty ? nil : report.agent
+    last = report
     return WatchedList(members: report.members, isDoubtful: report.doubtful, isHeld: report.held)
   }
 

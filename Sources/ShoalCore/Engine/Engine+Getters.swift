@@ -123,12 +123,13 @@ extension Engine {
   /// Whether only a voter can confirm a verdict, because most voters have stopped answering this member.
   package var isCutFromVoters: Bool { detector.voterReach.cutSince != nil }
 
-  /// When this member began to suspect another one, or else when that member got its present status; nil for an unknown
+  /// When this member began to suspect another one or lost its region, or else when that member got its present status; nil for an unknown
   /// member.
   package func statusStart(of id: NodeID, at now: Now) -> Instant? {
     guard let index = context.members.find(id) else { return nil }
     guard context.members.status(index).isLiving else { return context.members.table.buriedAt(index) }
     if let suspicion = detector.suspicions[id] { return suspicion.startedAt }
+    if let region = context.farRegion(of: index), let cut = detector.unreachableRegions[region] { return cut.since }
     let milliseconds = now.wallMilliseconds - min(context.members.table.statusSince(index), now.wallMilliseconds)
     let age = min(milliseconds, now.monotonic.nanoseconds / .milliseconds(1))
     return Instant(nanoseconds: now.monotonic.nanoseconds - .milliseconds(age))

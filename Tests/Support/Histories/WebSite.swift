@@ -95,6 +95,11 @@ final class WebSite: @unchecked Sendable {
   func perform(_ step: WebHistory.Step, in cluster: TestCluster, isSettled: Bool) async throws {
     switch step.act {
     case .cut, .reject:
+      // A load balancer that is cut off already may now hear from the other one what has happened meanwhile.
+      let unchanged = webs.filter { $0.agent == .running }.map { cluster[$0.host].myself }.filter(\.isAvailable)
+      for index in balancers.indices {
+        balancers[index].owed.formIntersection(Set(unchanged.map(\.id)).subtracting(withdrawn))
+      }
       for index in step.target.indices(among: balancers.count) where !balancers[index].isCut {
         balancers[index].isCut = true
         let available = (balancers[index].backends ?? []).filter(\.isAvailable)

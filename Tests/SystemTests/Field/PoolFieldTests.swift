@@ -41,7 +41,8 @@ extension FieldTests {
       try await run { network in
         let lists = "\(network.folder)/lists"
         try network.startScript(
-          "exec shoal watch --tag role=web --pool -- jq -c '[.members[].name, .held]' > \(lists)", on: "n2", as: "watch")
+          "exec shoal watch --tag role=web --pool -- jq -c '[.members[].name, .held]' > \(lists)", on: "n2", as: "watch"
+        )
         func awaitList(_ line: String) async throws {
           try await network.until("the list is \(line)") {
             network.succeeds("[ \"$(tail -1 \(lists))\" = '\(line)' ]", on: "n2")
@@ -55,7 +56,8 @@ extension FieldTests {
         try await stop(["n1", "n2"], in: network)
         try network.startAgent(on: "n1")
         try start("n2", in: network)
-        try await network.until("the watch keeps its list") { network.log(of: "watch").contains("knows no member") }
+        try await network.until("the watch is back") { network.log(of: "watch").contains("Connected to the agent") }
+        try await network.pass(seconds: 2)
         for name in Self.webs { try start(name, in: network) }
         try await awaitList(#"["n3","n4",null]"#)
         #expect(!network.succeeds("grep -v 'n[34]' \(lists)", on: "n2"))
