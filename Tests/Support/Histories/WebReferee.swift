@@ -76,7 +76,7 @@ private final class WebReferee: @unchecked Sendable {
   private func judgeList(of balancer: WebSite.Balancer) {
     let backends = Set((balancer.backends ?? []).map(\.id))
     let oldest: Duration = cluster.elapsed - WebSite.holdTime + .seconds(2)
-    let holdable = balancer.seen.subtracting(site.withdrawn).compactMap { lastServed[$0] }.filter { $0 > oldest }
+    let holdable = balancer.servedLast.subtracting(site.withdrawn).compactMap { lastServed[$0] }.filter { $0 > oldest }
     let place = "node-\(balancer.host) at \(cluster.elapsed)"
     if backends.isEmpty, !holdable.isEmpty {
       firstBreach = firstBreach ?? Breach(.poolNotEmpty, place)

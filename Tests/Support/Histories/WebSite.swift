@@ -22,8 +22,8 @@ final class WebSite: @unchecked Sendable {
     var connectedAt = Duration.zero
     /// The latest backends of its present process; nil before the first.
     var backends: [Member]?
-    /// All backends of its present process so far.
-    var seen: Set<NodeID> = []
+    /// The latest of those lists that was not empty.
+    var servedLast: Set<NodeID> = []
     /// The backends that it must keep while it is cut off.
     var owed: Set<NodeID> = []
   }
@@ -84,7 +84,7 @@ final class WebSite: @unchecked Sendable {
     guard (try? await mesh.waitUntilAdmitted()) != nil else { return }
     for await pool in mesh.pools(tagged: Self.tags) {
       balancers[index].backends = pool.members
-      balancers[index].seen.formUnion(pool.members.map(\.id))
+      if !pool.members.isEmpty { balancers[index].servedLast = Set(pool.members.map(\.id)) }
       onList(balancers[index])
     }
   }
