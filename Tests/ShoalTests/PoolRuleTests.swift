@@ -120,7 +120,7 @@ import Testing
     #expect(Self.pool(old + [starting], at: 50).members.map(\.id.low) == [0, 1])
     #expect(Self.pool(old + [(Self.member(2, .available, name: "web-0", address: 0), 1)], at: 50).members.count == 1)
     #expect(
-      Self.names(Self.pool(old + [(Self.member(2, .drained, name: "web-1", address: 1), 41)], at: 50)) == ["web-0"])
+      Self.names(Self.pool(old + [(Self.member(2, .drained, name: "web-1", address: 1), 41)], at: 50)).isEmpty)
     let other = Member(name: "web-1", id: NodeID(high: 2, low: 2), endpoint: Endpoint(v4: 1, port: 1))
     #expect(Self.pool([old[1], (other, 41)], at: 50).members.isEmpty)
   }

@@ -112,14 +112,10 @@ extension ClientDriver {
   }
 
   private func askForEvictions(among ids: [NodeID]) async {
-    guard let home = read({ engine in engine.home.flatMap { engine.member($0) } }), !home.record.predatesPools else {
-      return
-    }
-    let request = MessageGate.Draft(
-      kind: .request, peer: home.id, lane: .replies, name: Message.evictedName, payload: NodeID.bytes(of: ids))
-    guard let answer = try? await gate.ask(request, timeout: configuration.client.answerTimeout), !answer.isEmpty
-    else { return }
-    poolMemory.noteEvictions(Set(NodeID.list(in: answer)))
+    guard let home = read({ engine in engine.home.flatMap { engine.member($0) } }) else { return }
+    let evicted = await gate.evicted(among: ids, asking: home, timeout: configuration.client.answerTimeout)
+    guard !evicted.isEmpty else { return }
+    poolMemory.noteEvictions(Set(evicted))
     publisher.wakeForDoubts()
   }
 }

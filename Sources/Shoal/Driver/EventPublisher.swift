@@ -33,6 +33,8 @@ final class EventPublisher: Sendable {
     var jobCount = 0
     /// The latest term whose coordinator was asked whether it has a job.
     var checkedTerm: Reign?
+    /// The tags of the pools about whose dead members this member keeps asking others.
+    var heldPools: Set<[String: String]> = []
     /// The revision of the member table up to which events were published.
     var membersRevision: UInt64 = 0
     /// Whether this process is admitted, and has the list of members.

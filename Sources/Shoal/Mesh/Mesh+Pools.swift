@@ -7,7 +7,12 @@ extension Mesh {
   ///
   /// - Parameter tags: tags that the members must have.
   public func pool(tagged tags: [String: String] = [:]) -> MemberPool {
-    poolRule.shownPool(tagged: tags, in: driver.poolView)
+    let pool = poolRule.shownPool(tagged: tags, in: driver.poolView)
+    guard !pool.heldDead.isEmpty else { return pool }
+    var isFirst = false
+    publisher.publish([]) { isFirst = $0.heldPools.insert(tags).inserted }
+    if isFirst { driver.runtime.task { await self.followEvictions(fromPoolTagged: tags) } }
+    return pool
   }
 
   /// Returns the pool of the members with some tags: now, and again whenever one of its answers changes.
@@ -16,8 +21,25 @@ extension Mesh {
   /// for await pool in mesh.pools(tagged: ["role": "orders"]) { balancer.replace(with: pool.members) }
   /// ```
   public func pools(tagged tags: [String: String] = [:]) -> MemberPools {
-    MemberPools(publisher: publisher, runtime: driver.runtime) { [driver] in
-      driver.publisher.pools.rule.shownPool(tagged: tags, in: driver.poolView)
+    MemberPools(publisher: publisher, runtime: driver.runtime) { [self] in pool(tagged: tags) }
+  }
+
+  /// Pause between two questions about the dead members that a pool holds.
+  private static let evictionPause = Duration.seconds(5)
+
+  /// Asks random members whether the dead members of a held pool were evicted, for as long as the pool holds any. This
+  /// member may have missed that in a network partition, and anti-entropy repairs only the list of living members.
+  private func followEvictions(fromPoolTagged tags: [String: String]) async {
+    defer { publisher.publish([]) { $0.heldPools.remove(tags) } }
+    var generator = driver.runtime.generator
+    while true {
+      await clock.limit(to: Self.evictionPause) { [publisher] in await Self.waitForStop(publisher.subscribe()) }
+      let dead = pool(tagged: tags).heldDead
+      guard phase != .stopped, !dead.isEmpty else { return }
+      guard let peer = members.filter({ $0.id != id && !$0.isSilent }).randomElement(using: &generator) else {
+        continue
+      }
+      for id in await driver.gate.evicted(among: dead, asking: peer, timeout: Self.patience) { try? await evict(id) }
     }
   }
 
@@ -34,6 +56,10 @@ extension Mesh {
 
   /// The pools of the values of the tag `role`.
   package var rolePools: [RolePool] { RolePool.all(in: driver.poolView, departed: departed, by: poolRule) }
+}
+
+extension MemberPool {
+  fileprivate var heldDead: [NodeID] { isHeld ? members.filter { $0.status == .dead }.map(\.id) : [] }
 }
 
 extension EngineDriver {
