@@ -43,6 +43,7 @@ struct DescriptorReserveTests {
   @Test("the reserve is reached exactly when what it holds back is more than what is left")
   func reached() {
     #expect(!DescriptorReserve.isReached(limit: 1 << 20))
-    #expect(DescriptorReserve.isReached(limit: 4))
+    // Only the three standard streams are certain to be open, because this test may run alone.
+    #expect(DescriptorReserve.isReached(limit: 3))
   }
 }
