@@ -27,7 +27,8 @@ import Yams
   @Test("METRICS.md has every metric with the text that an agent gives")
   func metrics() async throws {
     let text = try await AgentHarness.run(placement: placement) { agent in
-      String(decoding: try await get("/metrics", of: agent), as: UTF8.self)
+      try await agent.mesh.setTags(["role": "web"])
+      return String(decoding: try await get("/metrics", of: agent), as: UTF8.self)
     }
     let given = Dictionary(
       text.matches(of: /# HELP (\S+) (.+)/).map { (String($0.1), String($0.2)) }, uniquingKeysWith: { $1 })
