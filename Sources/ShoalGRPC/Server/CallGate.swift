@@ -35,7 +35,10 @@ final class CallGate: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     do {
       let operation = try operation(of: context.descriptor, request.metadata)
-      let place = try await budgets.admit(operation, bytes: Self.streamWindow) { !context.cancellation.isCancelled }
+      let isArriving = request.metadata.text(GRPCRequestArrival.mark) != nil
+      let place = try await budgets.admit(operation, bytes: Self.streamWindow, isArriving: isArriving) {
+        !context.cancellation.isCancelled
+      }
       let (subject, metadata) = (NamedSubject(), request.metadata)
       let request = operation.isAboutStores ? checkingStores(in: request, for: operation, noting: subject) : request
       let response =

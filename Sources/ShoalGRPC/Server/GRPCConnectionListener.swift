@@ -29,6 +29,7 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
       stream.eventLoop.makeCompletedFuture {
         try GRPCCallCounter.count(stream)
         try stream.pipeline.syncOperations.addHandler(GRPCRequestSizeLimit(), position: .first)
+        try stream.pipeline.syncOperations.addHandler(GRPCRequestArrival(), position: .first)
       }
     }
     configuration.connection.maxIdleTime = .seconds(300)

@@ -9,7 +9,6 @@ import queue
 import resource
 import selectors
 import socket
-import threading
 import time
 import unittest
 
@@ -225,28 +224,54 @@ class Load(unittest.TestCase):
         writes = [write(pb.SetEntryRequest(store="burst", key=f"g{key}"), metadata=TOKEN) for key in range(WAITERS)]
         self.assertEqual({one.code() for one in writes}, {grpc.StatusCode.OK})
 
+    def stall(self, count, length):
+        """Begins writes on a new connection, and returns it once the agent has them. Their requests never come whole."""
+        def frame(kind, flags, stream, payload):
+            return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
+
+        fields = [(":method", "POST"), (":scheme", "http"), (":path", "/shoal.v1.Shoal/SetEntry"), (":authority", "localhost"),
+                  ("content-type", "application/grpc"), ("te", "trailers"), *TOKEN]
+        head = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in fields)
+        host, _, port = os.environ["SHOAL_TEST_A"].rpartition(":")
+        client = socket.create_connection((host, int(port)), timeout=90)
+        self.addCleanup(client.close)
+        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b""))
+        for stream in range(1, 2 * count, 2):
+            client.sendall(frame(1, 4, stream, head))
+            if length:
+                client.sendall(frame(0, 0, stream, b"\0" + length.to_bytes(4, "big")))
+        client.sendall(frame(6, 0, 0, b"is there"))
+        received = b""
+        while b"is there" not in received:
+            received += client.recv(65536) or self.fail("the agent has closed the connection")
+        return client
+
+    def test_grpc_stalled(self):
+        """Calls without a request, with a part of a short one, or with a part of a long one, block no other client."""
+        channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
+        self.addCleanup(channel.close)
+        for length in None, 100, 100_000:
+            self.stall(300, length)
+            for key in range(20):
+                ShoalStub(channel).SetEntry(pb.SetEntryRequest(store="beside", key=str(key)), metadata=TOKEN, timeout=60)
+
     def test_grpc_abandoned(self):
         """A queued write is not made after its deadline."""
         channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
         self.addCleanup(channel.close)
-        shoal, go = ShoalStub(channel), threading.Event()
-
-        def held():
-            go.wait()
-            yield pb.GetEntryRequest(store="s", key="k").SerializeToString()
-
-        # Calls whose requests have not come yet take all places.
-        holders = [channel.stream_unary("/shoal.v1.Shoal/GetEntry").future(held(), metadata=TOKEN) for _ in range(256)]
+        shoal = ShoalStub(channel)
+        # Long requests that have not come yet take all places of uploads.
+        holders = self.stall(256, 100_000)
         for key in itertools.count():
             try:
-                shoal.SetEntry(pb.SetEntryRequest(store="late", key=str(key)), metadata=TOKEN, timeout=1)
+                shoal.SetEntry(pb.SetEntryRequest(store="late", key=str(key), value=bytes(100_000)), metadata=TOKEN, timeout=1)
             except grpc.RpcError as error:
                 self.assertEqual(error.code(), grpc.StatusCode.DEADLINE_EXCEEDED)
                 break
         # This call follows the cancellation on the same connection.
         shoal.ListMembers(pb.ListMembersRequest(), metadata=TOKEN)
-        go.set()
-        self.assertEqual({holder.code() for holder in holders}, {grpc.StatusCode.OK})
+        holders.close()
+        shoal.SetEntry(pb.SetEntryRequest(store="late", key="next", value=bytes(100_000)), metadata=TOKEN, timeout=60)
         self.assertEqual(Client().ask("GET", f"/v1/stores/late/entries/{key}")[0], 404)
 
     def test_grpc_locks(self):
