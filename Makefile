@@ -98,6 +98,7 @@ endif
 install: standalone ## Install the agent in ~/.local/bin, or for root in /usr/local/bin; PREFIX and DESTDIR choose another place.
 	mkdir -p '$(DESTDIR)$(PREFIX)/bin'
 	install -s -m 0755 .build/shoal-standalone '$(DESTDIR)$(PREFIX)/bin/shoal'
+	scripts/install-help .build/shoal-standalone '$(DESTDIR)$(PREFIX)/share'
 
 install-bench: shoal-bench ## Install the benchmark beside the agent.
 ifeq ($(shell uname),Linux)
