@@ -20,6 +20,9 @@ import Testing
       ("agent --join 10.0.0.5", "--seed"), ("agent -retry-join=10.0.0.5", "--seed"),
       ("agent --bootstrap-expect 3", "--expected-size"), ("agent -event-handler x.sh", "shoal watch"),
       ("force-leave b", "shoal evict"), ("info", "shoal status"), ("leader", "shoal coordinator"),
+      ("agent --server", "--role server"), ("agent --iface eth0", "--bind INTERFACE"), ("dns", "--dns"),
+      ("exec uptime", "runs no commands"), ("unlock x", "is released when"), ("query uptime", "has no queries"),
+      ("event deploy", "--local"),
       ("memebrs", "shoal members"),
     ])
   func hints(line: String, advice: String) async throws {
