@@ -201,7 +201,7 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   private func ask<Answer>(
     for place: CacheKey, _ body: (ByteStore) async throws(StoreError) -> Answer
   ) async -> Answer? {
-    let owner = mesh.placement.owner(of: place.name, inStore: entries.bytes.name)
+    let owner = entries.bytes.owner(of: place.name)
     guard state.withLock({ $0.silent[owner].map { $0 <= mesh.clock.now } ?? true }) else { return nil }
     var store = entries.bytes
     store.timeout = timeout
@@ -265,11 +265,10 @@ public final class ClusterCache<Value: Codable & Sendable>: Sendable {
   /// Drops the local copies of a partition's entries, since some of them may have been removed without notice.
   private func dropCopies(of partition: Int) {
     let keys = state.withLock { Array($0.copies.keys) }
-    let map = mesh.placement.map
     let outdated = keys.filter { bytes in
       let key = String(decoding: bytes, as: UTF8.self)
       // Stores put a key that begins with a combining mark into another partition than placement names for it.
-      return map.partition(of: key, inStore: entries.bytes.name) == partition || "/\(key)".first != "/"
+      return entries.bytes.partition(of: key) == partition || "/\(key)".first != "/"
     }
     state.withLock { state in for key in outdated { state.copies[key] = nil } }
   }

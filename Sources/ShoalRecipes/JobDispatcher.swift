@@ -1,5 +1,4 @@
 package import Shoal
-import Synchronization
 
 /// A job that a worker has to itself until its lease ends.
 package struct LeasedJob<Job: Sendable>: Sendable {
@@ -27,15 +26,7 @@ package final class JobDispatcher<Job: Codable & Sendable>: Sendable {
   package init(_ scheduler: JobScheduler<Job>) {
     self.scheduler = scheduler
     times = DueTimes(clock: scheduler.clock)
-    following = scheduler.clock.runtime.task { [times, entries = scheduler.plans.bytes] in
-      for await change in entries.changes(under: "", byteLimit: 4 << 20) {
-        switch change {
-        case .set(let name, let entry): times.set(name, dueAfter: entry.timeLeft ?? .zero)
-        case .removed(let name): times.remove(name)
-        case .caughtUp: times.noteComplete()
-        }
-      }
-    }
+    following = scheduler.clock.runtime.task { [times, entries = scheduler.plans.bytes] in await times.follow(entries) }
   }
 
   deinit { following.cancel() }
@@ -136,64 +127,6 @@ extension JobScheduler {
     } catch {
       guard error.code == .conditionFailed else { throw error }
       return false
-    }
-  }
-}
-
-/// When the jobs of a list are due.
-private final class DueTimes: Sendable {
-  private struct State {
-    /// By the bytes of the job's name: Swift would take two Unicode forms of a name for one job.
-    var times: [[UInt8]: MeshClock.Instant] = [:]
-    /// No job is due before this time.
-    var next: MeshClock.Instant
-    /// The jobs that were due at the latest search and have not been offered since, the earliest last.
-    var found: [[UInt8]] = []
-    var isComplete = false
-  }
-
-  /// Time after which a job is offered to another worker, unless the store has reported a change of the job by then.
-  private static let pause = Duration.seconds(1)
-
-  private let clock: MeshClock
-  private let state: Mutex<State>
-
-  init(clock: MeshClock) {
-    self.clock = clock
-    state = Mutex(State(next: clock.now))
-  }
-
-  /// Whether the dispatcher knows all jobs that existed when it was created.
-  var isComplete: Bool { state.withLock { $0.isComplete } }
-  func noteComplete() { state.withLock { $0.isComplete = true } }
-
-  func set(_ name: String, dueAfter span: Duration) {
-    let due = clock.now + span
-    state.withLock { state in
-      state.times[Array(name.utf8)] = due
-      state.next = min(state.next, due)
-    }
-  }
-
-  func remove(_ name: String) { state.withLock { $0.times[Array(name.utf8)] = nil } }
-
-  /// Returns a job that is due, mostly the earliest. Other callers do not get this job for a second.
-  func takeDue() -> String? {
-    let now = clock.now
-    return state.withLock { state in
-      guard now >= state.next else { return nil }
-      while let name = state.found.last, state.times[name].map({ $0 > now }) ?? true { state.found.removeLast() }
-      if state.found.isEmpty {
-        state.found = state.times.filter { $1 <= now }.sorted {
-          $0.value == $1.value ? $1.key.lexicographicallyPrecedes($0.key) : $0.value > $1.value
-        }.map(\.key)
-      }
-      guard let name = state.found.popLast() else {
-        state.next = state.times.values.min() ?? now + Self.pause
-        return nil
-      }
-      state.times[name] = now + Self.pause
-      return String(decoding: name, as: UTF8.self)
     }
   }
 }

@@ -61,8 +61,6 @@ final class ClientDriver: @unchecked Sendable {
   var nodeID: NodeID { messages.nodeID }
   var reporter: Reporter { loop.reporter }
   var eventLoop: any EventLoop { reporter.eventLoop }
-  var runtime: any NodeRuntime { reporter.runtime }
-  var clock: MeshClock { runtime.clock }
   var logger: Logger { reporter.logger }
   var messages: MessageDriver { loop.messages }
   var gate: MessageGate { messages.gate }

@@ -44,19 +44,19 @@ extension MeshClient {
   public var placement: ClientPlacement { ClientPlacement(driver: driver) }
 }
 
-extension ClientDriver {
+extension HelpedProcess {
   /// How long a look-up waits until any member has answered.
-  private static let lookUpTimeout = Duration.seconds(2)
+  private static var lookUpTimeout: Duration { .seconds(2) }
   /// How long a look-up waits for one member. Then another member is asked.
-  private static let lookUpPatience = Duration.seconds(1)
+  private static var lookUpPatience: Duration { .seconds(1) }
 
   /// Asks a member for the map of partitions, unless that was done a moment ago.
   ///
   /// - Returns: whether the cluster has stores.
   @discardableResult
   func learnPlacement() async throws(MeshError) -> Bool {
-    guard !placements.isFinished else { throw MeshError(.stopped, "this client is closed") }
-    let span = configuration.client.refreshInterval
+    guard !placements.isFinished else { throw MeshError(.stopped, stopReason) }
+    let span = clientSettings.refreshInterval
     return try await partitionMapAge.renew(for: span) { await self.askForPlacement() }.get()
   }
 
@@ -70,7 +70,7 @@ extension ClientDriver {
   /// Does what `learnPlacement` does, without waiting for the answer.
   func learnPlacementSoon() {
     guard !placements.isFinished else { return }
-    _ = partitionMapAge.begin(for: configuration.client.refreshInterval) { await self.askForPlacement() }
+    _ = partitionMapAge.begin(for: clientSettings.refreshInterval) { await self.askForPlacement() }
   }
 
   private func askForPlacement() async -> PartitionMapCacheAge.Outcome {
@@ -88,7 +88,7 @@ extension ClientDriver {
     } catch {
       return .failure(
         error.code == .stopped
-          ? MeshError(.stopped, "this client is closed") : MeshError(.operationRefused, error.message))
+          ? MeshError(.stopped, stopReason) : MeshError(.operationRefused, error.message))
     }
   }
 }

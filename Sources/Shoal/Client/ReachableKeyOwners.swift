@@ -34,11 +34,11 @@ final class ReachableKeyOwners: Sendable {
   }
 }
 
-extension ClientDriver {
+extension HelpedProcess {
   /// Returns the owner to which a call can go straight; nil when the home member must forward it. Never waits: the
   /// partition map and the owner's answer to a ping are fetched for later calls.
   func directOwner(of key: String, partition: Int?, of store: String) -> NodeID? {
-    guard configuration.client.callsOwners else { return nil }
+    guard clientSettings.callsOwners else { return nil }
     learnPlacementSoon()
     let map = placements.map
     let number = partition ?? map.partition(of: key, inStore: store)

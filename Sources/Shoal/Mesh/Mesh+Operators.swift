@@ -120,6 +120,9 @@ extension Mesh {
     switch question {
     case .facts: return PeerQuestion.encoded(facts)
     case .roster: return PeerQuestion.encoded(roster)
+    case .restartRisk(let id):
+      guard !myself.lacksPlacement, let member = member(id) else { return nil }
+      return PeerQuestion.encoded(PeerOutcome(refusal: await restartRisk(of: member)))
     case .hasJob: return PeerQuestion.encoded(publisher.read { $0.jobCount > 0 })
     case .marker(let number, let origin): return PeerQuestion.encoded(sighting(ofMarker: number, from: origin))
     case .roundTrips(let groups): return PeerQuestion.encoded(await roundTrips(to: groups))

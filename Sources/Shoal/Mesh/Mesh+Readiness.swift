@@ -42,8 +42,18 @@ extension Mesh {
   /// It covers the quorum, replicas, broken links, the last healthy member of a `role` and this member's plug-ins, and
   /// asks the member whether it would start again.
   public func restartRisk(of member: Member) async -> String? {
+    if let verdict = await askedVerdict(on: member) { return verdict.refusal }
     if let risk = await RestartRisks(in: self).risk(of: member.name) { return risk }
     return member.id == id ? nil : await facts(of: member)?.startFailure.map(RestartRisks.wouldNotStart)
+  }
+
+  /// Asks whether a member with placement may be restarted, which a member without placement cannot judge. Nil if this
+  /// member can, or the other does not answer, as in release 0.6.
+  private func askedVerdict(on member: Member) async -> PeerOutcome? {
+    guard myself.lacksPlacement, member.runsPlacement else { return nil }
+    let others = members.filter { $0.runsPlacement && !$0.isSilent }
+    guard let judge = others.first(where: { $0.id == member.id }) ?? others.first else { return nil }
+    return await ask(.restartRisk(member.id), of: judge, within: Self.patience * 2)
   }
 
   /// A hash of who the living members are, and of what they say about their state. Unlike `fingerprint`, it does not change

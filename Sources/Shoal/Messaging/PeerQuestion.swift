@@ -19,6 +19,7 @@ package import ShoalCore
 /// operator ── GET /v1/health, /safe ─▶ member ── partitions ▶ a member with placement, when the first has none
 /// operator ── GET /v1/incident ──────▶ member ── observations ▶ each other member
 /// operator ── GET /safe ─────────────▶ member ── roster ─▶ some members, while fingerprints differ
+/// operator ── GET /safe?member= ─────▶ member ── restartRisk ▶ a member with placement, when the first has none
 /// a member with a job for the coordinator ──── hasJob ───▶ the coordinator
 /// a member that has just started ───────────── history ──▶ another member
 /// ```
@@ -37,6 +38,7 @@ package enum PeerQuestion: Codable {
   case observations(seconds: Double)
   case roster
   case hasJob
+  case restartRisk(NodeID)
 }
 
 /// The outcome of an operation that an operator has requested, and that another member was to carry out.

@@ -36,6 +36,8 @@ package struct ClusterHealthInputs: Sendable {
     var regionFindings: [ClusterHealth.Finding] = []
     /// Continues the first sentence about a healthy cluster.
     var praise = ""
+    /// The declared workers that were given placement, and take partitions.
+    var workersWithReplicas: [String] = []
     /// What this member cannot see. It follows the summary of a healthy cluster.
     var caveat: String?
     /// The number of failures that the cluster's entries survive; nil without stores.
@@ -282,12 +284,17 @@ package struct ClusterHealthInputs: Sendable {
       remedy: "Check the network and the firewalls between them.")
   }
 
+  private var replicaRemark: String {
+    guard layers.storeMargin != nil, !layers.workersWithReplicas.isEmpty else { return "" }
+    return " Workers hold replicas: \(Self.list(layers.workersWithReplicas)). Drain them before you remove them."
+  }
+
   var praise: String {
     let seats = quorum.map { ", \($0.size) of \($0.size) voters are up" } ?? ""
     let workers = deadWorkers == 0 ? "" : " \(deadWorkers) \(deadWorkers == 1 ? "worker has" : "workers have") died."
     let margin = toleratedFailures.map { " The cluster tolerates \(VoterCount.failures($0))." } ?? ""
     return (living == 1 ? "1 member is alive" : "\(deadWorkers == 0 ? "All " : "")\(living) members are alive")
-      + "\(seats)\(layers.praise).\(workers)\(impairments.remark)\(warningSigns)\(margin)"
+      + "\(seats)\(layers.praise).\(workers)\(replicaRemark)\(impairments.remark)\(warningSigns)\(margin)"
   }
 
   /// Sentences about trouble that the cluster copes with, so that it stays healthy.

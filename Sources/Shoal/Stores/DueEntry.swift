@@ -65,7 +65,8 @@ extension Store {
   /// When the service that calls this shuts down gracefully, it takes no more entries and returns when the work that
   /// has begun is done.
   ///
-  /// A client owns no keys. On a client, this method logs an error and returns.
+  /// A worker without placement owns no keys. It follows the whole store, and takes the due entries that no other member
+  /// has begun. On a client, this method logs an error and returns.
   ///
   /// - Parameters:
   ///   - limit: how many entries are worked on at once. Default 16.
@@ -74,18 +75,52 @@ extension Store {
   public func handleDue(
     maxConcurrent limit: Int = 16, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
   ) async {
+    if bytes.driver is WorkerStores { return await handleAnyDue(limit: limit, body) }
     guard let stores else {
       return bytes.driver.reporter.logger.error(
         "only members can handle scheduled entries, because a client owns no keys", metadata: ["store": "\(bytes.name)"]
       )
     }
-    let work = DueWork()
     let (due, source) = AsyncStream.makeStream(of: StoredDueEntry.self, bufferingPolicy: .bufferingNewest(1_024))
     let offers = handlersOfOffers(into: source)
     stores.member.messages.add(offers)
     defer { stores.member.handlers.removeMessageHandlers(of: offers) }
     let woken = stores.placements.wokenEntries(of: bytes.name)
     async let _: Void = pass(woken, to: source)
+    await handle(due, limit: limit, body)
+  }
+
+  /// Works on the due entries of all owners.
+  private func handleAnyDue(limit: Int, _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?) async {
+    let (bytes, times) = (bytes, DueTimes(clock: bytes.clock))
+    let following = bytes.runtime.task {
+      // The changes end while the cluster has no stores.
+      repeat {
+        await times.follow(bytes, where: \.wakesOwner)
+      } while (try? await bytes.clock.sleep(for: .seconds(5))) != nil
+    }
+    defer { following.cancel() }
+    await handle(AsyncStream { await Self.nextDue(by: times, in: bytes) }, limit: limit, body)
+  }
+
+  /// Waits for an entry that is due; nil when the task is cancelled or the member has stopped.
+  private static func nextDue(by times: DueTimes, in bytes: ByteStore) async -> StoredDueEntry? {
+    while !Task.isCancelled, !Task.isShuttingDownGracefully, !bytes.driver.placements.isFinished {
+      guard let key = times.takeDue(), let entry = try? await bytes.get(key) else {
+        try? await bytes.clock.sleep(for: .milliseconds(50))
+        continue
+      }
+      guard entry.wakesOwner, entry.timeLeft ?? .zero <= .zero else { continue }
+      return StoredDueEntry(key: key, value: entry.value, version: entry.version)
+    }
+    return nil
+  }
+
+  private func handle(
+    _ due: AsyncStream<StoredDueEntry>, limit: Int,
+    _ body: @Sendable @escaping (DueEntry<Value>) async throws -> Duration?
+  ) async {
+    let work = DueWork()
     await withTaskGroup(of: Void.self) { group in
       var running = 0
       for await entry in due.endingAtGracefulShutdown {
@@ -101,7 +136,7 @@ extension Store {
     }
   }
 
-  /// The member that works on due entries; nil in a client.
+  /// The member that works on due entries; nil in a client, and in a worker without placement.
   private var stores: StoreDriver? { bytes.driver as? StoreDriver }
 
   private func pass(_ woken: AsyncStream<DueScheduledEntry>, to source: AsyncStream<StoredDueEntry>.Continuation) async

@@ -12,7 +12,8 @@ extension Mesh {
   /// Lists the stores that have entries, sorted by name. This reads all entries of the cluster.
   package func storeSummaries() async throws(StoreError) -> [StoreSummary] {
     // The number of partitions is certain only when an owner has answered.
-    let stores = stores
+    let stores = storeAccess
+    try await stores.learnPartitions()
     let first = try await stores.summaries(in: 0)
     let others = try await concurrently(1..<max(1, stores.placements.map.partitions.count), limit: 8) {
       partition throws(StoreError) in try await stores.summaries(in: partition)
@@ -21,7 +22,7 @@ extension Mesh {
   }
 }
 
-extension StoreDriver {
+extension StoreAccessProvider {
   fileprivate func summaries(in partition: Int) async throws(StoreError) -> [StoreSummary] {
     var (sizes, position) = ([EntryKey: Int](), StoreChangeCursor?.none)
     while true {

@@ -1,5 +1,6 @@
 extension Mesh {
-  /// Returns a store that all members share. It needs `placement.storeMemoryLimit`.
+  /// Returns a store that all members share. It needs `placement.storeMemoryLimit`, except at a declared worker,
+  /// whose calls the servers make.
   ///
   /// - Parameters:
   ///   - name: the same on all members; 1 to 128 bytes without "/".
@@ -9,5 +10,5 @@ extension Mesh {
   }
 
   /// Returns a store whose values are bytes. All members share it.
-  public func store(_ name: String) -> ByteStore { ByteStore(name: name, driver: stores) }
+  public func store(_ name: String) -> ByteStore { ByteStore(name: name, driver: storeAccess) }
 }

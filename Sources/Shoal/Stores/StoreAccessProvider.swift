@@ -1,7 +1,7 @@
 import ShoalCore
 import ShoalStore
 
-/// The process through which a program uses stores: a member, or a client, for which members make the calls.
+/// The process through which a program uses stores: a member with placement, or a `HelpedProcess`.
 protocol StoreAccessProvider: AnyObject, Sendable {
   var reporter: Reporter { get }
   /// Longest message, in bytes.

@@ -58,7 +58,8 @@ extension StoreError {
   static func noStores(at member: String) -> StoreError {
     StoreError(
       .noStores,
-      "\(member) has stores disabled; set placement.storeMemoryLimit (--store-limit), or ask a member that has it")
+      "\(member) has stores disabled; set placement.storeMemoryLimit (--store-limit) at the servers, "
+        + "and declare other members workers (--role worker), which use the servers' stores")
   }
 
   init(_ refusal: StoreRefusal, key: String) {

@@ -4,7 +4,7 @@ import Testing
 
 /// A cluster in which only some members run placement.
 struct PartialPlacementTests {
-  @Test("an agent without placement neither approves the restart of a member with it, nor drains that member")
+  @Test("an agent without placement lets a member with it judge a restart, and does not drain that member")
   func unknownPartitions() async throws {
     try await AgentHarness.run { agent in
       let seeds = [agent.mesh.endpoint]
@@ -16,7 +16,7 @@ struct PartialPlacementTests {
       }
       #expect(try await agent.waits { agent.mesh.members.count == 3 && agent.mesh.isConverged })
       let answer = try await safety(of: "keeper")
-      #expect(answer.status == 503 && String(decoding: answer.body, as: UTF8.self).contains("ask its own agent"))
+      #expect(!String(decoding: answer.body, as: UTF8.self).contains("ask its own agent"))
       #expect(!String(decoding: try await safety(of: "plain").body, as: UTF8.self).contains("ask its own agent"))
       let refusal = await #expect(throws: AdminError.self) { try await agent.client.drain("keeper", timeout: 1) }
       #expect(refusal?.code == .refused && keeper.myself.isAvailable)

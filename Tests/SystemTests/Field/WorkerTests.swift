@@ -28,6 +28,39 @@ extension OutageFieldTests {
       network.election(at: name)?.quorum.map { (($0.present ?? []) + ($0.missing ?? [])).sorted() }
     }
 
+    /// `SHOAL_WORKERS=100 make test ONLY=WorkerTests/locks` starts a hundred workers.
+    @Test("workers take one lock in turn and use jobs and topics, and all entries are readable after all are killed")
+    func locks() async throws {
+      let count = ProcessInfo.processInfo.environment["SHOAL_WORKERS"].flatMap { Int($0) } ?? 6
+      let workers = (0..<count).map { "w\($0)" }
+      try await FieldNetwork.run { network in
+        try await addServers(to: network)
+        for (number, name) in workers.enumerated() {
+          try network.addMachine(name, "10.77.0.\(10 + number)")
+          try network.startAgent(on: name, Self.seeds + ["--role", "worker"], preset: "lan")
+        }
+        try await network.until("all have joined") { workers.allSatisfy { network.living(at: $0) == count + 3 } }
+        for name in workers {
+          let work = #"mkdir inside; echo $SHOAL_TOKEN >> tokens; shoal set s \#(name) 1; rmdir inside"#
+          try network.startScript("shoal lock nightly --wait 600 -- sh -ec '\(work)'", on: name, as: "\(name)-lock")
+        }
+        for name in workers {
+          #expect(try await network.ending(of: "\(name)-lock") == .success, "\(network.log(of: "\(name)-lock"))")
+        }
+        try network.startScript(
+          #"""
+          set -x; sort -cnu tokens; [ $(grep -c . tokens) = \#(count) ]
+          api() { curl -fsS -H "Authorization: Bearer $(cat ~/.local/state/shoal/admin-7947.token)" -X $1 127.0.0.1:7947/v1/"${@:2}"; }
+          api PUT jobs/mail/a -d 7; [ $(api POST 'jobs/mail/take?wait=60' | jq .job) = 7 ]
+          api POST topics/orders/publications -d 8; shoal topics | grep -q orders; shoal stores | grep -q '^s '
+          shoal safe s2 --wait; shoal backup file 2>&1 | grep -q 'ask a server'
+          """#, on: "w0", as: "calls")
+        #expect(try await network.ending(of: "calls") == .success, "\(network.log(of: "calls"))")
+        for name in workers { network.signal(name, SIGKILL) }
+        for name in workers { #expect(try network.shoal("s1", "get", "s", name).isSuccess) }
+      }
+    }
+
     /// `SHOAL_WORKERS=100 make test ONLY=WorkerTests/fleet` starts a hundred workers.
     @Test("while all workers are replaced and the servers restart in turn, no vote moves and no write is lost")
     func fleet() async throws {

@@ -2,8 +2,9 @@ import ShoalCore
 import ShoalStore
 
 extension ClusterHealthInputs {
-  /// Reports the members whose settings of placement differ from the coordinator's.
+  /// Reports the members whose settings of placement differ from the coordinator's, and the workers that have placement.
   mutating func addPlacementDifferences(among living: [Member], term: Reign?) {
+    layers.workersWithReplicas = living.filter { $0.quorumRole == .worker && $0.placementWeight > 0 }.map(\.name)
     let coordinator = living.first { $0.id == term?.coordinator }
     guard let applied = coordinator?.record.placementSettings.map(SharedPlacementSettings.init(raw:)) else { return }
     var names: [String: [String]] = [:]

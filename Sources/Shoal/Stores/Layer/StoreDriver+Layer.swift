@@ -28,7 +28,7 @@ extension StoreDriver: StoreDriverProvider {
       member.runtime.task { _ = try? await self.writeBackSetAside() }
       return PeerQuestion.encoded(PeerOutcome())
     case .facts, .history, .drain, .undrain, .evict, .marker, .roundTrips, .formQuorum, .identities, .observations,
-      .roster, .hasJob:
+      .roster, .hasJob, .restartRisk:
       return nil
     }
   }

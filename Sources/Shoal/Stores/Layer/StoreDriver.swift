@@ -40,7 +40,7 @@ final class StoreDriver: StoreAccessProvider {
   func call(
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
-    guard hasStores else { throw .noStores(at: member.identity.name) }
+    guard hasStores else { throw refusal }
     if !homes.groups.isEmpty, let region = homes.unmetRegion(of: store, in: placements.map) {
       throw StoreError(
         .invalidInput,
@@ -61,6 +61,15 @@ final class StoreDriver: StoreAccessProvider {
       throw StoreError(.stopped, "\(member.identity.name) has stopped, or is leaving its cluster; ask another member")
     default: return outcome
     }
+  }
+
+  /// The error of a call at a member without stores.
+  private var refusal: StoreError {
+    let name = member.identity.name
+    guard member.configuration.coordination.role == .worker, member.configuration.placement == nil else {
+      return .noStores(at: name)
+    }
+    return StoreError(.noStores, "\(name) is a worker, and holds no data; ask a server")
   }
 
   /// Begins a call. `body` gets its outcome, mostly on the event loop.
@@ -178,6 +187,15 @@ extension ByteStore {
   package var runtime: any NodeRuntime { driver.reporter.runtime }
   package var clock: MeshClock { runtime.clock }
   package var meters: CallMeters { driver.reporter.meters }
+  /// The owner of a key, as this process has learned it last.
+  package func owner(of key: String) -> NodeID? {
+    let map = driver.placements.map
+    let number = partition(of: key)
+    return map.partitions.indices.contains(number) ? map.partitions[number].owner : nil
+  }
+
+  package func partition(of key: String) -> Int { driver.placements.map.partition(of: key, inStore: name) }
+
   /// The number of calls that the member has begun, to all stores.
   package var callCount: UInt64 { driver.placements.callCount }
 

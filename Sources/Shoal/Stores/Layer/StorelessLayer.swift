@@ -2,12 +2,18 @@ import ShoalCore
 import ShoalStore
 import Synchronization
 
-/// Stands in for the stores at a member without placement: reports on those of other members, and refuses calls.
+/// Stands in for the stores at a member without placement: reports on those of other members. A declared
+/// worker passes its calls on to them, and any other member refuses calls.
 final class StorelessLayer: StoreDriverProvider {
   let member: EngineDriver
+  /// Nil unless the member is a declared worker.
+  let worker: WorkerStores?
   private let idle = Mutex<(stores: StoreDriver?, isStopped: Bool)>((nil, false))
 
-  init(_ member: EngineDriver) { self.member = member }
+  init(_ member: EngineDriver) {
+    self.member = member
+    worker = member.configuration.coordination.role == .worker ? WorkerStores(member) : nil
+  }
 
   /// A driver without partitions, which refuses all calls. It is created when a program or a client first asks for a
   /// store or the partition map.
@@ -66,7 +72,12 @@ final class StorelessLayer: StoreDriverProvider {
 
   var keepsEntries: Bool { member.members(living: true).contains(where: \.runsPlacement) }
 
+  func leave(_ phase: LeavePhase, within limit: Duration) async {
+    if phase == .finishWrites { await worker?.finishWrites(within: limit) }
+  }
+
   func stop() {
+    worker?.placements.finish()
     idle.withLock { idle in
       idle.isStopped = true
       return idle.stores

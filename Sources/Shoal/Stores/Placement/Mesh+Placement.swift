@@ -16,6 +16,11 @@ extension Mesh {
 
   var stores: StoreDriver { storeSource.stores }
 
+  /// The way in which this member's calls reach the stores.
+  var storeAccess: any StoreAccessProvider {
+    if let worker = (storeSource as? StorelessLayer)?.worker { worker } else { stores }
+  }
+
   /// What a living member has not handed over yet, as this member sees it.
   package func handover(of member: Member) -> PendingPartitionHandover {
     placement.handover(of: member, hasVote: driver.read { $0.hasVoteToHandOver(member.name) })

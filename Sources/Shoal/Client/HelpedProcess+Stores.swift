@@ -1,19 +1,24 @@
 import ShoalCore
 import ShoalStore
 
-/// The calls of a client to stores. Members make these calls for the client.
-extension ClientDriver: StoreAccessProvider {
+/// The calls of a client or a worker to stores. Members with placement make these calls for it.
+extension HelpedProcess {
   /// How long a member may take to read an entry. Then another member is asked.
-  private static let patience = Duration.seconds(2)
+  private static var patience: Duration { .seconds(2) }
   /// Shortest time between two polls for changes when the first poll finds none.
-  private static let pollInterval = Duration.seconds(1)
+  private static var pollInterval: Duration { .seconds(1) }
 
   /// How many partitions a client lists at once. Each of them costs the member that is asked a page of entries in
   /// memory.
   var listLimit: Int { 16 }
-  var otherMembers: [Member] { members }
 
   func call(
+    _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
+  ) async throws(StoreError) -> StoreOutcome {
+    try await callHelper(operation, on: key, partition: partition, of: store, timeout: timeout)
+  }
+
+  func callHelper(
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
     let call = ProxiedStoreRequest(operation, on: key, partition: partition, of: store)
@@ -64,7 +69,7 @@ extension ClientDriver: StoreAccessProvider {
       case .noHandler: return .failure(StoreError(.noStores, error.message))
       case .tooLong: return .failure(StoreError(.invalidInput, error.message))
       case .stopped where !error.mayHaveArrived || !call.operation.isChange:
-        return .failure(StoreError(.stopped, "this client is closed"))
+        return .failure(StoreError(.stopped, stopReason))
       default: return .success(.unknown)
       }
     }
