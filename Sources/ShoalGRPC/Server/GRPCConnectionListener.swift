@@ -16,6 +16,7 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
   let makeContext: (@Sendable () -> NIOSSLContext)?
   /// Counts open connections. Those beyond its limit are closed at once, until idle ones have made room.
   let connections: ConcurrencyLimiter
+  let budgets: APIConcurrencyLimits
 
   var eventLoopGroup: any EventLoopGroup { MultiThreadedEventLoopGroup.singleton }
 
@@ -48,12 +49,13 @@ struct GRPCConnectionListener: HTTP2ServerTransport.ListenerFactory {
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .serverChannelOption(.backlog, value: Int32(connections.limit))
       .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
-      .bind(host: address.host, port: Int(address.port)) { [connections, makeContext] channel in
+      .bind(host: address.host, port: Int(address.port)) { [connections, budgets, makeContext] channel in
         let configured = channel.eventLoop.makeCompletedFuture { () -> Void in
           guard let place = connections.enter() else { throw ChannelError.ioOnClosedChannel }
           channel.closeFuture.whenComplete { _ in withExtendedLifetime(place) {} }
           let counter = GRPCCallCounter()
           try channel.pipeline.syncOperations.addHandler(counter)
+          try channel.pipeline.syncOperations.addHandler(GRPCStalledReader(budgets: budgets))
           open.add(counter, of: channel)
           if let makeContext {
             try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: makeContext()))

@@ -47,14 +47,14 @@ public final class MeshGRPCServer: Service {
     let address = AdminAddress(host: ListeningHost.found(for: address.host), port: address.port)
     try admin.access.configuration.requireTokens(for: "gRPC", at: address)
     let connections = ConcurrencyLimiter(limit: APIConcurrencyLimits.connectionLimit)
+    let budgets = APIConcurrencyLimits(
+      ordinary: callLimit, connections: connections.limit, logger: admin.access.configuration.logger)
     let transport = HTTP2ServerTransport.Custom(
       listenerFactory: GRPCConnectionListener(
-        address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections),
+        address: address, makeContext: try admin.access.makeContexts(for: ["h2"]), connections: connections,
+        budgets: budgets),
       config: GRPCConnectionListener.configuration)
-    let gate = CallGate(
-      makeGuard: admin.access.makeGuard(at: address), admin: admin,
-      budgets: APIConcurrencyLimits(
-        ordinary: callLimit, connections: connections.limit, logger: admin.access.configuration.logger))
+    let gate = CallGate(makeGuard: admin.access.makeGuard(at: address), admin: admin, budgets: budgets)
     let server = GRPCServer(
       transport: transport,
       services: [

@@ -19,6 +19,8 @@ from shoal.v1.shoal_pb2_grpc import ShoalStub
 WAITERS = 1000
 # How many of the waiters get the lock before the test ends. Each hand-over takes some milliseconds.
 HAND_OVERS = 200
+# A window of HTTP/2 that never holds a response back.
+WINDOW = (1 << 30).to_bytes(4, "big")
 BEARER = "Bearer " + open(os.environ["SHOAL_TEST_TOKEN_FILE"], encoding="ascii").read().split()[-1]
 HOST, _, PORT = os.environ["SHOAL_TEST_ADMIN"].rpartition(":")
 ADDRESS = HOST, int(PORT)
@@ -224,22 +226,25 @@ class Load(unittest.TestCase):
         writes = [write(pb.SetEntryRequest(store="burst", key=f"g{key}"), metadata=TOKEN) for key in range(WAITERS)]
         self.assertEqual({one.code() for one in writes}, {grpc.StatusCode.OK})
 
-    def stall(self, count, length):
-        """Begins writes on a new connection, and returns it once the agent has them. Their requests never come whole."""
+    def stall(self, count, length, read=None):
+        """Begins calls on a new connection, and returns it. It sends no whole write, or else takes no response to `read`."""
         def frame(kind, flags, stream, payload):
             return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
 
-        fields = [(":method", "POST"), (":scheme", "http"), (":path", "/shoal.v1.Shoal/SetEntry"), (":authority", "localhost"),
-                  ("content-type", "application/grpc"), ("te", "trailers"), *TOKEN]
+        fields = [(":method", "POST"), (":scheme", "http"), (":path", f"/shoal.v1.Shoal/{'Get' if read else 'Set'}Entry"),
+                  (":authority", "localhost"), ("content-type", "application/grpc"), ("te", "trailers"), *TOKEN]
         head = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in fields)
         host, _, port = os.environ["SHOAL_TEST_A"].rpartition(":")
         client = socket.create_connection((host, int(port)), timeout=90)
         self.addCleanup(client.close)
-        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b""))
+        client.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, b"\0\4" + WINDOW) + frame(8, 0, 0, WINDOW))
+        # The agent allows only 100 streams until its settings are acknowledged.
+        client.recv(1)
+        client.sendall(frame(4, 1, 0, b""))
         for stream in range(1, 2 * count, 2):
             client.sendall(frame(1, 4, stream, head))
             if length:
-                client.sendall(frame(0, 0, stream, b"\0" + length.to_bytes(4, "big")))
+                client.sendall(frame(0, 1 if read else 0, stream, b"\0" + length.to_bytes(4, "big") + (read or b"")))
         client.sendall(frame(6, 0, 0, b"is there"))
         received = b""
         while b"is there" not in received:
@@ -254,6 +259,17 @@ class Load(unittest.TestCase):
             self.stall(300, length)
             for key in range(20):
                 ShoalStub(channel).SetEntry(pb.SetEntryRequest(store="beside", key=str(key)), metadata=TOKEN, timeout=60)
+
+    def test_grpc_paused(self):
+        """A client that has stopped amid long reads blocks no other client."""
+        channel = grpc.insecure_channel(os.environ["SHOAL_TEST_A"])
+        self.addCleanup(channel.close)
+        shoal = ShoalStub(channel)
+        shoal.SetEntry(pb.SetEntryRequest(store="s", key="long", value=bytes(200_000)), metadata=TOKEN)
+        read = pb.GetEntryRequest(store="s", key="long").SerializeToString()
+        self.stall(600, len(read), read)
+        for key in range(200):
+            shoal.SetEntry(pb.SetEntryRequest(store="beside", key=str(key)), metadata=TOKEN, timeout=60)
 
     def test_grpc_abandoned(self):
         """A queued write is not made after its deadline."""
