@@ -157,6 +157,36 @@ import Testing
     }
   }
 
+  @Test("a worker gets the answer about a restart although a server has just hung", arguments: 0..<3)
+  func restartRiskBesideHungServer(server: Int) async throws {
+    try await run { cluster in
+      let target = cluster[server].myself
+      cluster.pause(server)
+      #expect(await cluster[3].restartRisk(of: target)?.contains("without placement") != true)
+      cluster.resume(server)
+    }
+  }
+
+  @Test("a worker's many watches all wait at its server, and do not poll")
+  func watches() async throws {
+    try await run { cluster in
+      let log = Log()
+      for _ in 0..<80 {
+        _ = cluster.task(on: 3) { mesh in
+          for await case .set(let key, _) in mesh.store("s", of: Int.self).changes() {
+            log.lines.withLock { $0.append(key) }
+          }
+        }
+      }
+      for round in 1...8 {
+        try await cluster.run(for: .milliseconds(2_130))
+        try await cluster[0].store("s", of: Int.self).set("k\(round)", 1)
+        try await cluster.run(for: .milliseconds(200))
+        #expect(log.lines.withLock { $0.count } == 80 * round)
+      }
+    }
+  }
+
   @Test("a worker that was given placement holds replicas, which health mentions without a change of its level")
   func placed() async throws {
     try await run { cluster in

@@ -47,13 +47,19 @@ extension Mesh {
     return member.id == id ? nil : await facts(of: member)?.startFailure.map(RestartRisks.wouldNotStart)
   }
 
-  /// Asks whether a member with placement may be restarted, which a member without placement cannot judge. Nil if this
-  /// member can, or the other does not answer, as in release 0.6.
+  /// Asks two members with placement whether such a member may be restarted, and returns the first answer. Nil if this
+  /// member has placement and can judge that itself, or if no answer comes.
   private func askedVerdict(on member: Member) async -> PeerOutcome? {
     guard myself.lacksPlacement, member.runsPlacement else { return nil }
-    let others = members.filter { $0.runsPlacement && !$0.isSilent }
-    guard let judge = others.first(where: { $0.id == member.id }) ?? others.first else { return nil }
-    return await ask(.restartRisk(member.id), of: judge, within: Self.patience * 2)
+    let judges = members.filter { $0.runsPlacement && !$0.isSilent && !$0.record.predatesPools }.prefix(2)
+    return await withTaskGroup(of: PeerOutcome?.self) { group in
+      defer { group.cancelAll() }
+      for judge in judges {
+        group.addTask { await self.ask(.restartRisk(member.id), of: judge, within: Self.patience * 2) }
+      }
+      for await case let verdict? in group { return verdict }
+      return nil
+    }
   }
 
   /// A hash of who the living members are, and of what they say about their state. Unlike `fingerprint`, it does not change

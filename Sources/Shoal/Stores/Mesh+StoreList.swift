@@ -29,6 +29,9 @@ extension StoreAccessProvider {
       let outcome = try await call(
         .list(after: position, waits: false), on: "", partition: partition, of: "",
         timeout: ByteStore(name: "", driver: self).timeout)
+      if case .notApplied(.notUnderstood) = outcome {
+        throw StoreError(.notUnderstood, "a server of release 0.6 lists the stores only for itself; ask a server")
+      }
       guard case .listed(let page) = outcome else { throw StoreError(.noOwner, key: "") }
       // An entry that changes meanwhile comes again.
       for item in page.items { sizes[item.key] = item.entry.value.map { $0.count + item.key.name.utf8.count } }

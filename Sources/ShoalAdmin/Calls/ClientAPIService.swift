@@ -76,9 +76,9 @@ package struct ClientAPIService: Sendable {
   func requirePlacement() throws {
     try mesh.requireJoined()
     guard mesh.placement.isEnabled else {
-      throw AdminFailure(
-        .notFound,
-        "Key placement is disabled on this agent; start it with --copies, or ask an agent that has that option.")
+      let isWorker = mesh.myself.quorumRole == .worker
+      let remedy = isWorker ? "ask a server" : "start it with --copies, or ask an agent that has that option"
+      throw AdminFailure(.notFound, "Key placement is disabled on this agent; \(remedy).")
     }
   }
 }

@@ -35,7 +35,10 @@ package struct ProxiedStoreRequest: Sendable {
     guard let hasPartition = try? reader.readUInt8(), let call = try? StoreCall(from: &reader) else { return nil }
     let (store, key) = (call.key.store.utf8.count, call.key.name.utf8.count)
     // Text without a "/" is refused here: it would count as the store's name and also as the key.
-    guard (1...128).contains(store), key <= 512, store + 1 + key == call.key.text.utf8.count else { return nil }
+    guard store <= 128, key <= 512, store + 1 + key == call.key.text.utf8.count else { return nil }
+    // A list without a store's name has the entries of all stores.
+    let isList = if case .list = call.operation { true } else { false }
+    guard store > 0 || isList else { return nil }
     switch call.operation {
     case .set(let value, _, let traits, _):
       let isValid = traits.isSubset(of: [.wakesOwner, .isEvictable, .isAnsweredAtOnce, .isAnsweredByMajority])

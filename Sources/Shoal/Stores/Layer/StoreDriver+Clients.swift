@@ -59,7 +59,7 @@ extension StoreDriver {
     let client = request.origin.peer
     var isWatch = false
     if case .list(let position, waits: true) = operation {
-      isWatch = clientWatches.begin(for: client)
+      isWatch = clientWatches.begin(for: client, isWorker: member.member(client) != nil)
       if isWatch {
         // A call that waits for a change must not keep the client's other requests back.
         member.gate.report(handled)
