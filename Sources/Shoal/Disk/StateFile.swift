@@ -27,7 +27,7 @@ package final class StateFile: Sendable {
   private let hasSpareUID = Atomic(false)
 
   /// - Parameter isDisposable: whether the file may be a copy, such as from a machine image. That of another name then
-  ///   counts as empty.
+  ///   counts as missing, as does one that a power loss has left without content.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
   init(path: String, cluster: String, name: String, isDisposable: Bool, on disk: any StateFileSystem) throws(MeshError)
@@ -40,7 +40,7 @@ package final class StateFile: Sendable {
     do throws(MeshError) {
       var memory = DurableVoteState()
       memory.isBlank = true
-      let stored = try Self.load(path, from: disk)
+      let stored = try Self.load(path, from: disk, mayBeEmpty: isDisposable)
       if let (file, content) = stored, !isDisposable || (file.cluster, file.name) == (cluster, name) {
         guard isDisposable || (try? disk.read(path + Self.copyMark, limit: 0)) == nil else {
           throw Self.copyError(path, name: name)
@@ -125,12 +125,13 @@ package final class StateFile: Sendable {
   }
 
   /// Reads a state file; nil when there is none.
-  private static func load(_ path: String, from disk: any StateFileSystem) throws(MeshError) -> (
+  private static func load(_ path: String, from disk: any StateFileSystem, mayBeEmpty: Bool) throws(MeshError) -> (
     file: StoredCoordination, memory: DurableVoteState
   )? {
     let content: [UInt8]?
     do { content = try disk.read(path, limit: StoredCoordination.byteLimit) } catch { throw failure(path, error) }
     guard let bytes = content else { return nil }
+    if mayBeEmpty, bytes.allSatisfy({ $0 == 0 }) { return nil }
     guard let stored = try? JSONDecoder().decode(StoredCoordination.self, from: Data(bytes)), let memory = stored.memory
     else {
       throw MeshError(
