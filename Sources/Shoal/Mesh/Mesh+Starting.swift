@@ -96,8 +96,7 @@ extension Mesh {
     let others = (configuration.seeds + [configuration.advertise].compactMap(\.self)).compactMap {
       Endpoint($0) ?? (try? HostPort(seed: $0))?.endpoint
     }
-    let address = try await HostResolver.endpoint(
-      of: HostPort(host: ListeningHost.found(for: bind.host, with: others), port: bind.port), setting: "bind", on: loop)
+    let address = try await ListeningHost.endpoint(of: bind, with: others, on: loop)
     let port = try await configuration.transport.open(at: address, reporter: reporter)
     let (mesh, seeds): (Mesh, [SeedAddress])
     do throws(MeshError) {
