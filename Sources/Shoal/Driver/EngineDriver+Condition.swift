@@ -15,9 +15,15 @@ extension EngineDriver {
     let checker = HealthChecker(check, on: runtime)
     healthChecks = runtime.task { [self] in
       var before = check.firstCondition.impairments
+      // Whether the log has a failure from the service's present state.
+      var hasLoggedFailure = false
       await checker.run { failure, impairment in
         note(failure)
-        guard impairment != before else { return }
+        guard impairment != before else {
+          guard let failure, !exchange(&hasLoggedFailure, with: true) else { return }
+          return logger.warning("a health check has failed: \(failure)")
+        }
+        hasLoggedFailure = failure != nil
         let changed = impairment.union(exchange(&before, with: impairment))
         if let failure {
           logger.error("the service is unhealthy: \(failure)")
