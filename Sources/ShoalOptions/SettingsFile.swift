@@ -79,6 +79,7 @@ package struct SettingsFile {
   /// Turns a value into words of a command line. A list, or a text with commas, gives the option several times. Only
   /// some options, such as tags, take names with values.
   private static func words(_ option: AgentOption, _ value: Yams.Node) throws -> [String] {
+    if option.name.hasSuffix("-command") { try checkCommand(value) }
     if let list = value.sequence, option.isRepeating {
       // Values of a list are not split at their commas.
       return try list.flatMap { item in
@@ -108,6 +109,16 @@ package struct SettingsFile {
     }
     let text = try plainText(value)
     return try option.values(in: text).flatMap(option.words)
+  }
+
+  /// Refuses a shell command whose first characters YAML has taken for its own syntax.
+  private static func checkCommand(_ value: Yams.Node) throws {
+    guard let scalar = value.scalar else {
+      throw AgentOption.Rule(text: "takes a command as one string; put quotes around it, as in '[ -e FILE ]'")
+    }
+    guard !scalar.tag.description.hasPrefix("!") else {
+      throw AgentOption.Rule(text: "begins with \"!\", which YAML would drop; put quotes around the command")
+    }
   }
 
   private static func plainText(_ value: Yams.Node) throws -> String {
