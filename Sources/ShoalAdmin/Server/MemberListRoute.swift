@@ -19,7 +19,7 @@ struct MemberListRoute: Sendable {
       try mesh.requireJoined()
       let (size, token) = (try query.count("pageSize"), query.text("pageToken"))
       guard size == nil, token == nil else {
-        guard wait == nil, query.text("after") == nil else {
+        guard wait ?? .zero == .zero, query.text("after") == nil else {
           throw AdminFailure(.invalid, "A page cannot wait for a change; leave out pageSize and pageToken.")
         }
         return try AdminRoutes.answer(try MembersReport(mesh, selecting: selection, pageSize: size, after: token))
