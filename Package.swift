@@ -169,7 +169,7 @@ let package = Package(
       options, logging, products("Yams", of: "Yams", when: tools)),
     library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
     library(
-      "ShoalAdmin", ["CResolver", "Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], deque, heap,
+      "ShoalAdmin", ["Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], deque, heap,
       [.target(name: "ShoalIncidents", condition: tools)],
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
@@ -259,7 +259,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     tests(
       "ShoalAdminTests", shared,
       ["ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting"],
-      ["MeshTestSupport", "ShoalIncidents"], configurationFiles),
+      ["MeshTestSupport", "ShoalIncidents"], configurationFiles, nioCore),
     tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
     tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
     // The tests of the next two targets wait for real sockets and processes.

@@ -5,7 +5,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -39,19 +38,7 @@ static void close_other_files(posix_spawn_file_actions_t *actions, posix_spawnat
 #endif
 }
 
-/// Gives the child a process group of its own, and the default handling of all signals.
-static void make_group(posix_spawnattr_t *attributes) {
-  short flags = 0;
-  sigset_t all, none;
-  sigfillset(&all);
-  sigemptyset(&none);
-  posix_spawnattr_getflags(attributes, &flags);
-  posix_spawnattr_setflags(attributes, flags | POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-  posix_spawnattr_setsigdefault(attributes, &all);
-  posix_spawnattr_setsigmask(attributes, &none);
-}
-
-static int start_shell(const char *script, int *output, int is_group) {
+int shoal_start_shell(const char *script, int *output) {
   int ends[2];
   if (pipe(ends) != 0) return -1;
   fcntl(ends[0], F_SETFD, FD_CLOEXEC);
@@ -62,7 +49,6 @@ static int start_shell(const char *script, int *output, int is_group) {
   posix_spawnattr_init(&attributes);
   posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
   close_other_files(&actions, &attributes);
-  if (is_group) make_group(&attributes);
   char *const arguments[] = {"sh", "-c", (char *)script, 0};
   pid_t process;
   int failure = posix_spawn(&process, "/bin/sh", &actions, &attributes, arguments, environ);
@@ -76,7 +62,3 @@ static int start_shell(const char *script, int *output, int is_group) {
   *output = ends[0];
   return process;
 }
-
-int shoal_start_shell(const char *script, int *output) { return start_shell(script, output, 0); }
-
-int shoal_start_shell_group(const char *script, int *output) { return start_shell(script, output, 1); }

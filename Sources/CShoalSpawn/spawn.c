@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,6 +35,17 @@ static void reset_signals(void) {
 
 /// Makes a file one of the standard streams. It may have that number already, if the stream was closed.
 static bool redirect(int file, int stream) { return dup2(file, stream) >= 0 && fcntl(stream, F_SETFD, 0) == 0; }
+
+/// Lets exec close all files but the standard streams.
+static void close_other_files(void) {
+#if defined(__linux__) && defined(SYS_close_range)
+  // The flag is CLOSE_RANGE_CLOEXEC, which needs Linux 5.11.
+  if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 4) == 0) return;
+#endif
+  // Containers may allow a billion files. An agent raises its own limit to 65,536.
+  int limit = getdtablesize();
+  for (int file = STDERR_FILENO + 1; file < limit && file < 65536; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
+}
 
 /// Searches the folders of a PATH. Unlike `execvp`, it does not pass a file of unknown format to `sh`, which would read
 /// a binary for another CPU as a script.
@@ -64,7 +76,25 @@ static int execute(char *const arguments[], char *const variables[], const char 
   }
 }
 
-int shoal_spawn(char *const arguments[], char *const variables[], int group, int input, bool is_silent, int report) {
+/// Turns the new process into the program, or writes the number of the error to `errors`.
+__attribute__((noreturn, noinline)) static void become(
+  char *const arguments[], char *const variables[], struct shoal_setup setup, const char *path, int niceness, int errors
+) {
+  bool is_ready = setup.group < 0 ? setsid() >= 0 : setpgid(0, setup.group) == 0;
+  if (setup.report >= 0) report_own_id(setup.report);
+  setpriority(PRIO_PROCESS, 0, niceness);
+  if (is_ready && setup.input >= 0) is_ready = redirect(setup.input, STDIN_FILENO);
+  if (is_ready && setup.output >= 0) {
+    is_ready = redirect(setup.output, STDOUT_FILENO) && redirect(setup.output, STDERR_FILENO);
+  }
+  if (is_ready && !setup.keeps_files) close_other_files();
+  if (is_ready) reset_signals();
+  int failure = is_ready ? execute(arguments, variables, path ? path : "/bin:/usr/bin") : errno;
+  (void)!write(errors, &failure, sizeof failure);
+  _exit(127);
+}
+
+int shoal_spawn(char *const arguments[], char *const variables[], struct shoal_setup setup) {
   // The new process writes an error to this pipe. A successful exec closes it instead.
   int ends[2];
   if (pipe(ends) != 0) return -errno;
@@ -80,26 +110,20 @@ int shoal_spawn(char *const arguments[], char *const variables[], int group, int
   sigset_t all, former;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &former);
+#if defined(__linux__)
+  // fork copies the page tables, which stops all threads of a large agent. But vfork blocks the caller until exec, so it
+  // could not continue a process that is stopped with an existing group.
+  bool shares_memory = setup.group <= 0 && !setup.keeps_files;
+  pid_t process = failure ? -1 : shares_memory ? vfork() : fork();
+#else
   pid_t process = failure ? -1 : fork();
-  if (process == 0) {
-    bool is_ready = setpgid(0, group) == 0;
-    if (report >= 0) report_own_id(report);
-    setpriority(PRIO_PROCESS, 0, niceness);
-    if (input >= 0) is_ready = is_ready && redirect(input, STDIN_FILENO);
-    if (is_silent && is_ready) {
-      int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
-      is_ready = null >= 0 && redirect(null, STDOUT_FILENO) && redirect(null, STDERR_FILENO);
-    }
-    if (is_ready) reset_signals();
-    failure = is_ready ? execute(arguments, variables, path ? path : "/bin:/usr/bin") : errno;
-    (void)!write(errors, &failure, sizeof failure);
-    _exit(127);
-  }
+#endif
+  if (process == 0) become(arguments, variables, setup, path, niceness, errors);
   if (process < 0 && !failure) failure = errno;
   close(errors);
   // A signal to an existing group, as when one of its programs reads the terminal, can stop the process before exec.
   struct pollfd outcome = {.fd = ends[0], .events = POLLIN};
-  while (process > 0 && group != 0 && poll(&outcome, 1, 10) == 0) kill(process, SIGCONT);
+  while (process > 0 && setup.group > 0 && poll(&outcome, 1, 10) == 0) kill(process, SIGCONT);
   while (process > 0 && read(ends[0], &failure, sizeof failure) < 0 && errno == EINTR) {}
   close(ends[0]);
   if (process > 0 && failure) waitpid(process, 0, 0);

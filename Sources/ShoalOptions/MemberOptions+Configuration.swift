@@ -52,6 +52,7 @@ extension MemberOptions {
     configuration.identity = identityConfiguration
     configuration.seedHeaders = Dictionary(seedHeaders.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 })
     configuration.registerCommand = registerCommand
+    if let seedCommandTimeout { configuration.seedCommandTimeout = .seconds(seedCommandTimeout) }
     configuration.acceptedKeys = Array(keys.dropFirst())
     if let source { configuration.persistKeys = { try source.store($0, beside: stateFile, logger: logger) } }
     // Port 0 stands for the bound port.

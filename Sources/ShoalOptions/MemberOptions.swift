@@ -11,7 +11,7 @@ package struct MemberOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
-      "Address to listen on, for UDP and TCP. The default port is 7946; port 0 picks a free port.",
+      "Address or interface to listen on, for UDP and TCP. The default port is 7946; port 0 picks a free port.",
       valueName: "host:port"))
   package var bind = "0.0.0.0:7946"
 
@@ -46,6 +46,12 @@ package struct MemberOptions: ParsableArguments {
       valueName: "command"
     ))
   package var registerCommand: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "Seconds that an exec: seed or --register-command may take, 1 to 600. Default 5.", valueName: "seconds"),
+    transform: UnitParser.seconds)
+  package var seedCommandTimeout: Double?
 
   @Option(help: "Name of the cluster. Members of other clusters are refused.")
   package var cluster = "shoal"
@@ -283,6 +289,9 @@ package struct MemberOptions: ParsableArguments {
     }
     if let crossRegionTimeout, !(0.1...3_600).contains(crossRegionTimeout) {
       throw ValidationError("--cross-region-timeout is \(crossRegionTimeout), but must be 0.1 to 3600 seconds.")
+    }
+    if let seedCommandTimeout, !(1...600).contains(seedCommandTimeout) {
+      throw ValidationError("--seed-command-timeout is \(seedCommandTimeout), but must be 1 to 600 seconds.")
     }
     if let poolHold, !(0...86_400).contains(poolHold) {
       throw ValidationError("--pool-hold is \(poolHold), but must be 0 to 86400 seconds.")

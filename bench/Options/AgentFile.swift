@@ -25,7 +25,7 @@ struct AgentFile: Sendable {
     "admin", "admin-token-file", "admin-tls-cert", "admin-tls-key", "admin-tls-client-ca", "admin-allow-origin",
     "grpc", "otlp", "otlp-header", "log-level", "log-format", "check-http", "check-tcp", "check-command",
     "check-interval", "check-timeout", "check-failures", "check-successes", "check-starts-unavailable",
-    "metrics-address",
+    "metrics-address", "check-follow-redirects", "check-host", "dns",
   ]
 
   init(_ path: String) throws {

@@ -11,7 +11,4 @@ int shoal_resolve_service(const char *name, char *text, int capacity);
 /// Returns the process, to be waited for, and where to read its output, to be closed; -1 when it cannot be started.
 int shoal_start_shell(const char *script, int *output);
 
-/// Starts a shell as `shoal_start_shell` does, as the leader of a new process group.
-int shoal_start_shell_group(const char *script, int *output);
-
 #endif

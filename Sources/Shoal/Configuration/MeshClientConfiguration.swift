@@ -14,6 +14,8 @@ public struct MeshClientConfiguration: Sendable {
   public var seedProviders: [any SeedProvider] = []
   /// HTTP headers for all `http://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
   public var seedHeaders: [String: String] = [:]
+  /// How long the command of an `exec:` seed may take, 1 s to 10 min. Default 5 s.
+  public var seedCommandTimeout: Duration = .seconds(5)
   /// Handlers for messages from members. Default: none, so requests are refused.
   public var handlers = MessageHandlers()
   /// The share of healthy members below which impaired ones get calls too; see `MeshConfiguration.panicThreshold`.
@@ -42,7 +44,7 @@ public struct MeshClientConfiguration: Sendable {
   public init(clusterID: String = "shoal") { self.clusterID = clusterID }
 
   func discovery(seeds: [String] = []) -> SeedSettings {
-    SeedSettings(seeds: seeds, providers: seedProviders, headers: seedHeaders)
+    SeedSettings(seeds: seeds, providers: seedProviders, headers: seedHeaders, commandTimeout: seedCommandTimeout)
   }
 
   /// Throws an error for the first invalid setting, with its value and what to do.

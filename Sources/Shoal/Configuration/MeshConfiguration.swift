@@ -26,7 +26,8 @@ public struct MeshConfiguration: Sendable {
   /// This member's own certificate, and the CAs that it trusts. Identities make `Mesh.ban(_:)` possible. Default nil:
   /// every process with the cluster key is trusted.
   public var identity: IdentityConfiguration?
-  /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port.
+  /// `HOST:PORT` to listen on, for both UDP and TCP. Default `0.0.0.0:7946`. Port 0 picks a free port. The host
+  /// may be the name of a network interface, as in `eth0:7946`, which stands for its address at the start.
   public var bind: String
   /// The network that carries datagrams and streams. Default `.sockets`: UDP and TCP. `.tcp` needs no UDP. These two
   /// work together; any other transport must be the same on all members.
@@ -51,6 +52,8 @@ public struct MeshConfiguration: Sendable {
   public var seedProviders: [any SeedProvider] = []
   /// HTTP headers for all `http://`, `https://` and `consul:` seeds, such as `X-Consul-Token`. Default none.
   public var seedHeaders: [String: String] = [:]
+  /// How long the command of an `exec:` seed may take, 1 s to 10 min. Default 5 s.
+  public var seedCommandTimeout: Duration = .seconds(5)
   /// The member's role. Default `member`.
   public var role = MemberRole.member
   /// Key-value labels of this member that all members see; at most 512 bytes in total. With an
@@ -146,7 +149,7 @@ public struct MeshConfiguration: Sendable {
   var discovery: SeedSettings {
     SeedSettings(
       seeds: seeds, providers: seedProviders, headers: seedHeaders, formerPeers: formerPeers,
-      secureSender: secureSender, registerCommand: registerCommand)
+      secureSender: secureSender, registerCommand: registerCommand, commandTimeout: seedCommandTimeout)
   }
 
   /// Timings that fit a kind of network.

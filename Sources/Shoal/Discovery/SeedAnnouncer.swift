@@ -9,13 +9,17 @@ final class SeedAnnouncer: Sendable {
   private static let retryInterval = Duration.seconds(5)
 
   private let registries: [(name: String, provider: any SeedProvider)]
+  /// Longest wait for a registry.
+  private let patience: Duration
   private let reporter: Reporter
   /// Repeats the announcement until it is cancelled, and then returns the member as it was last announced.
   private let renewal = Mutex<Task<Member, Never>?>(nil)
   private var runtime: any NodeRuntime { reporter.runtime }
 
-  init(_ registries: [(name: String, provider: any SeedProvider)], reporter: Reporter) {
-    (self.registries, self.reporter) = (registries, reporter)
+  init(_ discovery: SeedSettings, cluster: String, reporter: Reporter) {
+    registries = discovery.registries(of: cluster)
+    patience = discovery.providerPatience
+    self.reporter = reporter
   }
 
   /// Announces this member once, and then goes on in the background.
@@ -62,8 +66,8 @@ final class SeedAnnouncer: Sendable {
   {
     var isDone = true
     let tasks = registries.map { registry in
-      runtime.throwingTask { [runtime] in
-        try await runtime.attempt(within: SeedFinder.providerPatience) { try await call(registry.provider) }
+      runtime.throwingTask { [runtime, patience] in
+        try await runtime.attempt(within: patience) { try await call(registry.provider) }
       }
     }
     for (registry, task) in zip(registries, tasks) {

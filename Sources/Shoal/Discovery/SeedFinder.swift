@@ -6,8 +6,6 @@ import ShoalSecurity
 
 /// Finds the addresses of seeds, and answers other processes that search by multicast. Confined to the event loop.
 final class SeedFinder: @unchecked Sendable {
-  /// Longest wait for a call of a `SeedProvider`. After it, the call is cancelled and counts as failed.
-  static let providerPatience = Duration.seconds(10)
   /// Most addresses without a port that are taken from one answer of a provider.
   private static let bareHostLimit = 64
 
@@ -73,24 +71,27 @@ final class SeedFinder: @unchecked Sendable {
     if port == 0, let search = MulticastDiscovery(host) { return search.ask(cluster, on: eventLoop).map { $0 } }
     if port == 0, let provider = discovery.provider(named: host) {
       let (promise, runtime) = (eventLoop.makePromise(of: [Endpoint]?.self), reporter.runtime)
-      runtime.task {
-        do { promise.succeed(try await Self.endpoints(from: provider, on: runtime)) } catch { promise.fail(error) }
+      runtime.task { [patience = discovery.providerPatience] in
+        do { promise.succeed(try await Self.endpoints(from: provider, within: patience, on: runtime)) } catch {
+          promise.fail(error)
+        }
       }
       return promise.futureResult
     }
     return HostResolver.resolve(host, port: port, on: eventLoop).map { $0.isEmpty ? nil : $0 }
   }
 
-  /// Asks a provider for its addresses, and resolves host names. Begins no look-up after `providerPatience`.
+  /// Asks a provider for its addresses, and resolves host names. Begins no look-up after `patience`.
   ///
   /// - Throws: the reason when there are no addresses.
-  private static func endpoints(from provider: any SeedProvider, on runtime: any NodeRuntime) async throws
+  private static func endpoints(from provider: any SeedProvider, within patience: Duration, on runtime: any NodeRuntime)
+    async throws
     -> [Endpoint]
   {
-    let addresses = try await runtime.attempt(within: providerPatience) { try await provider.addresses() }
+    let addresses = try await runtime.attempt(within: patience) { try await provider.addresses() }
     // Words without a port come last, since they may be no host names at all.
     let ordered = addresses.filter { $0.contains(":") } + addresses.filter { !$0.contains(":") }.prefix(bareHostLimit)
-    let end = runtime.clock.now + providerPatience
+    let end = runtime.clock.now + patience
     var endpoints: [Endpoint] = []
     for place in ordered.lazy.compactMap({ try? HostPort(seed: $0) }) {
       if let endpoint = place.endpoint {

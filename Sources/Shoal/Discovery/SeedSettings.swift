@@ -8,6 +8,11 @@ struct SeedSettings: Sendable {
   var formerPeers: [Endpoint] = []
   var secureSender: SeedDiscoveryHTTPClient.SecureSender?
   var registerCommand: String?
+  var commandTimeout = ShellCommand.usualTimeout
+
+  /// Longest wait for a call of a `SeedProvider`: 10 s, or longer for a slow command. After it, the call is cancelled and
+  /// counts as failed.
+  var providerPatience: Duration { max(.seconds(10), commandTimeout + .seconds(5)) }
 
   /// The seeds as the engine knows them. A provider is a host name with port 0, which `provider(named:)` finds.
   ///
@@ -15,6 +20,9 @@ struct SeedSettings: Sendable {
   func addresses() throws(MeshError) -> [SeedAddress] {
     guard headers.allSatisfy({ SeedDiscoveryHTTPClient.isHeader($0, $1) }) else {
       throw MeshError(.invalidConfiguration, "seedHeaders has a name or a value that HTTP does not allow")
+    }
+    guard (.seconds(1) ... .seconds(600)).contains(commandTimeout) else {
+      throw MeshError(.invalidConfiguration, "seedCommandTimeout is \(commandTimeout), but must be 1 s to 10 min")
     }
     return try seeds.map(address) + providers.indices.map { .host(name(ofProvider: $0), port: 0) }
   }
@@ -37,7 +45,7 @@ struct SeedSettings: Sendable {
   func provider(named seed: String) -> (any SeedProvider)? {
     if let number = providers.indices.first(where: { name(ofProvider: $0) == seed }) { return providers[number] }
     if let service = ConsulService(seed, web: web) { return service }
-    return SeedSource(seed, web: web)
+    return SeedSource(seed, web: web, commandTimeout: commandTimeout)
   }
 
   /// The providers in which a member registers itself, with their names for the log.
@@ -45,7 +53,9 @@ struct SeedSettings: Sendable {
     var all: [(name: String, provider: any SeedProvider)] = []
     for seed in seeds { if let service = ConsulService(seed, web: web) { all.append((seed, service)) } }
     for (number, provider) in providers.enumerated() { all.append((name(ofProvider: number), provider)) }
-    if let registerCommand { all.append(("command", ShellSeedRegistrar(command: registerCommand, cluster: cluster))) }
+    if let registerCommand {
+      all.append(("command", ShellSeedRegistrar(command: registerCommand, cluster: cluster, timeout: commandTimeout)))
+    }
     return all
   }
 

@@ -7,7 +7,7 @@ package enum SeedSource: SeedProvider {
   /// The path of a file that lists one address per line.
   case file(String)
   /// A shell command that prints addresses.
-  case command(String)
+  case command(String, timeout: Duration)
   /// A web page that lists addresses: as lines, as a JSON list of texts, or as services of Consul's catalogue.
   case web(URL, SeedDiscoveryHTTPClient)
   /// The name of a DNS service record, whose servers are the addresses.
@@ -17,18 +17,20 @@ package enum SeedSource: SeedProvider {
   static let answerLimit = 1 << 20
   /// The largest web page that is read, in bytes: about 25,000 services of Consul. The rest of a longer one is ignored.
   static let pageLimit = 32 << 20
-  /// Longest time, in seconds, that a command or server may take. After it, the source counts as failed.
+  /// Longest time, in seconds, that a server may take. After it, the source counts as failed.
   static let patience = 5
 
   /// Parses a source of seeds, such as `file:PATH`; returns nil for a plain `HOST:PORT`.
-  package init?(_ text: String, web: SeedDiscoveryHTTPClient = SeedDiscoveryHTTPClient()) {
+  package init?(
+    _ text: String, web: SeedDiscoveryHTTPClient = SeedDiscoveryHTTPClient(), commandTimeout: Duration? = nil
+  ) {
     func rest(_ prefix: String) -> String? {
       text.hasPrefix(prefix) && text.utf8.count > prefix.utf8.count ? String(text.dropFirst(prefix.count)) : nil
     }
     if let path = rest("file:") {
       self = .file(path)
     } else if let command = rest("exec:") {
-      self = .command(command)
+      self = .command(command, timeout: commandTimeout ?? ShellCommand.usualTimeout)
     } else if let name = rest("srv:") {
       self = .service(name)
     } else if let url = SeedDiscoveryHTTPClient.url(text) {
@@ -46,8 +48,8 @@ package enum SeedSource: SeedProvider {
       do { return try await HostResolver.threads.runIfActive { try TextFile.read(path) } } catch {
         throw SeedFailure("the file cannot be read: \(FileFailure.reason(for: error))")
       }
-    case .command(let command):
-      let (output, failure) = try await ShellCommand.run(command)
+    case .command(let command, let timeout):
+      let (output, failure) = try await ShellCommand.run(command, timeout: timeout)
       if let failure, output.isEmpty { throw failure }
       return output
     case .web(let url, let client): return try await client.send("GET", url)

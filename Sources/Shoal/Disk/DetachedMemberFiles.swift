@@ -48,7 +48,7 @@ package struct DetachedMemberFiles {
     let disk = SystemDisk()
     let endings = [
       ".shoal.", ".set-aside-", ".rollback.", "+log.", "+plugin.", "+keys", StateFile.copyMark, StateFile.uidEnding,
-      DrainNote.fileEnding,
+      DrainNote.fileEnding, PersistentTags.fileEnding,
     ]
     let logged = disk.files(beginningWith: path + "+log.").map { path + $0.dropFirst(path.count + "+log".count) }
     return endings.flatMap { disk.files(beginningWith: path + $0) } + logged

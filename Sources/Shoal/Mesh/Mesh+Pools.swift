@@ -43,6 +43,9 @@ extension Mesh {
     }
   }
 
+  /// Grows whenever a pool may have changed, except by time alone.
+  package var viewRevision: UInt64 { driver.viewRevision }
+
   package var poolRule: PoolRule { publisher.pools.rule }
 
   /// For how much longer a pool may lack members that this process would hold if it had started earlier; nil after the hold

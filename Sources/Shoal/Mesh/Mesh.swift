@@ -43,7 +43,7 @@ public final class Mesh: MessageSender {
     (self.driver, self.boundEndpoint, plugins) = (driver, boundEndpoint, RunningPlugins(clock: driver.runtime.clock))
     layers = MemberFeatureLayers(prepared.map { $0.make(driver) } + [plugins])
     announcer = SeedAnnouncer(
-      driver.configuration.discovery.registries(of: driver.configuration.clusterID), reporter: driver.reporter)
+      driver.configuration.discovery, cluster: driver.configuration.clusterID, reporter: driver.reporter)
     outlet = MessageOutlet(
       nodeID: driver.identity.id, gate: driver.gate, tracing: driver.messages.tracing,
       canSend: { [id = driver.identity.id] peer in

@@ -214,11 +214,12 @@ package struct AdminClient: Sendable {
   }
 
   /// Changes some of the agent's tags; an empty value removes the tag.
-  package func setTags(_ changes: [String: String]) async throws(AdminError) -> TagsReport {
+  package func setTags(_ changes: [String: String], persists: Bool = false) async throws(AdminError) -> TagsReport {
     let query = changes.sorted { $0.key < $1.key }.map { name, value in
       "set=" + Self.encoded("\(name)=\(value)")
     }
-    return try await ask("POST", "/v1/tags?\(query.joined(separator: "&"))", for: TagsReport.self)
+    return try await ask(
+      "POST", "/v1/tags?\(query.joined(separator: "&"))\(persists ? "&persist=true" : "")", for: TagsReport.self)
   }
 
   // MARK: Encryption keys of the cluster

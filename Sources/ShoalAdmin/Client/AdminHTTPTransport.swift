@@ -45,10 +45,14 @@ package struct AdminHTTPTransport: Sendable {
   }
 
   private func addTLS(to channel: any Channel) throws {
-    guard let tls else { return }
+    if let tls { try Self.addTLS(tls, for: address.host, to: channel) }
+  }
+
+  /// Secures a new connection, whose server must have a certificate for `host`.
+  static func addTLS(_ tls: NIOSSLContext, for host: String, to channel: any Channel) throws {
     // TLS allows no IP address as server name. Without a name, the certificate is checked against the connection's
     // address.
-    let name = (try? SocketAddress(ipAddress: address.host, port: 0)) == nil ? address.host : nil
+    let name = (try? SocketAddress(ipAddress: host, port: 0)) == nil ? host : nil
     try channel.pipeline.syncOperations.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
   }
 
@@ -194,7 +198,7 @@ extension AdminHTTPTransport.Failure: CustomStringConvertible {
   }
 
   /// Translates an error of TLS; nil for other errors.
-  fileprivate init?(tls error: any Error) {
+  init?(tls error: any Error) {
     switch error {
     // Some servers close the connection without TLS's closing message. That counts as a normal end, not as an error of
     // TLS.

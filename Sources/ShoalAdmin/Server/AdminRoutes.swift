@@ -13,7 +13,7 @@ enum AdminRoutes {
     for calls: ClientAPIService, tls: WatchedFiles<AdminTLS.Served>?,
     guard makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer,
     budgets: APIConcurrencyLimits,
-    reload: (@Sendable () async throws -> ReloadReport)?
+    agent: (any AgentControl)?
   ) -> Router<BasicRequestContext> {
     let mesh = calls.mesh
     let router = Router(options: .autoGenerateHeadEndpoints)
@@ -65,7 +65,7 @@ enum AdminRoutes {
     MonitoringRoutes.add(to: router, for: mesh, tls: tls)
     EventRoutes(feed: calls.feed).add(to: router)
     MemberDetailRoutes(mesh: mesh, feed: calls.feed).add(to: router)
-    OperatorActionRoutes(mesh: mesh, reload: reload).add(to: router)
+    OperatorActionRoutes(mesh: mesh, agent: agent).add(to: router)
     KeyringRoutes(mesh: mesh).add(to: router)
     IdentityRoutes(mesh: mesh).add(to: router)
     BackupRoutes(mesh: mesh).add(to: router)

@@ -97,11 +97,11 @@ public final class AdminServer: Service {
 
     var present: Served? { served.withLock { $0 } }
 
-    func open(for mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)?) {
+    func open(for mesh: Mesh, of agent: (any AgentControl)?) {
       let calls = ClientAPIService(for: mesh)
       mesh.meters.enable(.httpCall, .httpWait)
       let makeRouter = { @Sendable [tls, makeGuard, budgets] in
-        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, reload: reload)
+        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, agent: agent)
       }
       served.withLock {
         $0 = Served(makeRouter: makeRouter, calls: calls, telling: Task { await calls.feed.follow() })
@@ -259,10 +259,8 @@ public final class AdminServer: Service {
 
   /// Answers requests about a mesh from now on.
   ///
-  /// - Parameter reload: reads the member's settings again; nil when there are none to read.
-  package func serve(_ mesh: Mesh, reload: (@Sendable () async throws -> ReloadReport)? = nil) {
-    dispatcher.open(for: mesh, reload: reload)
-  }
+  /// - Parameter agent: nil for a member in another program.
+  package func serve(_ mesh: Mesh, of agent: (any AgentControl)? = nil) { dispatcher.open(for: mesh, of: agent) }
 
   /// Serves until graceful shutdown or cancellation, then ends as `shutdown()` does.
   public func run() async throws {

@@ -6,8 +6,8 @@ import Shoal
 /// Routes for operators: drain, abdicate, elect, trace, reload, change tags, evict, join, select log topics.
 struct OperatorActionRoutes: Sendable {
   let mesh: Mesh
-  /// Reads the member's settings again; nil when there are none to read.
-  let reload: (@Sendable () async throws -> ReloadReport)?
+  /// Nil for a member in another program.
+  let agent: (any AgentControl)?
 
   /// How long an answer may wait for the next coordinator.
   static let patience = Duration.seconds(10)
@@ -74,18 +74,17 @@ struct OperatorActionRoutes: Sendable {
     }
     router.post("v1/reload") { request, _ in
       try QueryParameters(of: request)
-      guard let reload else {
+      guard let agent else {
         throw AdminFailure(
           .refused, "\(mesh.myself.name) was not started by \"shoal agent\": it has no settings to read.")
       }
-      do { return try AdminRoutes.answer(await reload()) } catch { throw AdminFailure(.refused, "\(error)") }
+      do { return try AdminRoutes.answer(await agent.reload()) } catch { throw AdminFailure(.refused, "\(error)") }
     }
     router.post("v1/tags") { request, _ in
-      let changes = try QueryParameters(of: request, lists: ["set"]).pairs("set")
+      let query = try QueryParameters(of: request, flags: ["persist"], lists: ["set"])
+      let changes = Dictionary(try query.pairs("set").map { ($0.key, $0.value) }) { $1 }
       guard !changes.isEmpty else { throw AdminFailure(.invalid, "There is no change; write ?set=KEY=VALUE.") }
-      let changed = try await orRefuse { () async throws(MeshError) in
-        try await mesh.updateTags { tags in for (key, value) in changes { tags[key] = value.isEmpty ? nil : value } }
-      }
+      let changed = try await setTags(changes, persists: query.flag("persist"))
       return try AdminRoutes.answer(TagsReport(name: mesh.myself.name, tags: changed))
     }
     router.post("v1/join") { request, _ in
@@ -162,6 +161,18 @@ struct OperatorActionRoutes: Sendable {
       }
       try await mesh.drain(member, timeout: timeout, reason: reason, persists: persists)
     }
+  }
+
+  /// Returns all tags after the changes.
+  private func setTags(_ changes: [String: String], persists: Bool) async throws(AdminFailure) -> [String: String] {
+    try mesh.requireJoined()
+    guard agent != nil || !persists else {
+      throw AdminFailure(.refused, "\(mesh.myself.name) was not started by \"shoal agent\": its tags cannot persist.")
+    }
+    do {
+      if let agent { return try await agent.setTags(changes, persists: persists) }
+      return try await mesh.updateTags { $0 = PersistentTags.applying(changes, to: $0) }
+    } catch { throw AdminFailure(.refused, "\(error).") }
   }
 
   @discardableResult

@@ -28,8 +28,8 @@ paths:
         - {name: available, in: query, schema: {type: boolean}, description: "Only the members that should get calls, or only the others."}
         - {name: after, in: query, schema: {type: string}, description: "A known version. With wait, the answer comes when the list has another one."}
       responses:
-        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/MemberList"}}}}
-        "304": {description: The list still has the known version.}
+        "200": {description: OK, headers: {ETag: {$ref: "#/components/headers/ETag"}}, content: {application/json: {schema: {$ref: "#/components/schemas/MemberList"}}}}
+        "304": {description: The list still has the known version., headers: {ETag: {$ref: "#/components/headers/ETag"}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/members/{name}:
     get:
@@ -105,8 +105,8 @@ paths:
         - {name: key, in: query, schema: {type: string}, description: A key whose owners the answer ranks.}
         - {name: after, in: query, schema: {type: string}, description: "A known version. With wait, the answer comes when the pool has another one."}
       responses:
-        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}}
-        "304": {description: The pool still has the known version.}
+        "200": {description: OK, headers: {ETag: {$ref: "#/components/headers/ETag"}}, content: {application/json: {schema: {$ref: "#/components/schemas/Pool"}}}}
+        "304": {description: The pool still has the known version., headers: {ETag: {$ref: "#/components/headers/ETag"}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/pick:
     get:
@@ -177,6 +177,7 @@ paths:
       summary: Changes the agent's tags.
       parameters:
         - {name: set, in: query, required: true, schema: {type: array, items: {type: string}}, example: ["zone=a"], description: "KEY=VALUE. An empty value removes the tag."}
+        - {name: persist, in: query, schema: {type: boolean}, description: "Whether the changes outlast reloads and restarts. Needs a state file."}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Tags"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -438,8 +439,8 @@ paths:
         - {name: after, in: query, schema: {type: string}, description: "A known ETag, without quotes. With wait, the answer comes with the next map."}
         - {name: addresses, in: query, schema: {type: boolean}, description: Makes the ETag change with the members' addresses too.}
       responses:
-        "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Placement"}}}}
-        "304": {description: The map still has the known version.}
+        "200": {description: OK, headers: {ETag: {$ref: "#/components/headers/ETag"}}, content: {application/json: {schema: {$ref: "#/components/schemas/Placement"}}}}
+        "304": {description: The map still has the known version., headers: {ETag: {$ref: "#/components/headers/ETag"}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/placement/{key}:
     get:
@@ -488,8 +489,8 @@ paths:
         - $ref: "#/components/parameters/ifNoneMatch"
         - {name: from, in: query, schema: {type: string, enum: [owner, nearest]}, description: Default owner. The nearest replica may be stale.}
       responses:
-        "200": {description: OK, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
-        "304": {description: The entry still has the known version.}
+        "200": {description: OK, headers: {ETag: {$ref: "#/components/headers/ETag"}, Shoal-Time-Left: {schema: {type: number}, description: "The entry's remaining TTL, if it has one."}}, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "304": {description: The entry still has the known version., headers: {ETag: {$ref: "#/components/headers/ETag"}}}
         "404": {description: There is no such entry., content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         default: {$ref: "#/components/responses/Error"}
     put:
@@ -502,10 +503,10 @@ paths:
         - $ref: "#/components/parameters/confirmation"
         - $ref: "#/components/parameters/ifMatch"
         - $ref: "#/components/parameters/ifNoneMatch"
-        - {name: ttl, in: query, schema: {type: number, minimum: 0, maximum: 1000000000}, description: The entry expires after this time.}
+        - {name: ttl, in: query, schema: {type: number, minimum: 0, exclusiveMinimum: true, maximum: 1000000000, exclusiveMaximum: true}, description: The entry expires after this time.}
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
-        "204": {description: The write is acknowledged. The ETag is its version.}
+        "204": {description: The write is acknowledged. The ETag is its version., headers: {ETag: {$ref: "#/components/headers/ETag"}}}
         "412": {description: The condition has failed., content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         "507": {description: The owner's memory for stores is full., content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -868,7 +869,7 @@ paths:
       operationId: installKey
       tags: [Keys]
       summary: Makes all members accept the key in the body.
-      requestBody: {required: true, content: {text/plain: {schema: {type: string}}}}
+      requestBody: {required: true, content: {text/plain: {schema: {type: string}}, application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Keys"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -928,7 +929,7 @@ paths:
       operationId: applySignedBan
       tags: [Identities]
       summary: Applies the file from shoal ca ban or shoal ca unban.
-      requestBody: {required: true, content: {text/plain: {schema: {type: string}}}}
+      requestBody: {required: true, content: {text/plain: {schema: {type: string}}, application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Bans"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -957,6 +958,8 @@ paths:
 components:
   securitySchemes:
     token: {type: http, scheme: bearer}
+  headers:
+    ETag: {schema: {type: string}, description: "The version in quotes, as If-Match and If-None-Match take it."}
   responses:
     Error:
       description: >-
@@ -974,7 +977,7 @@ components:
     topic: {name: topic, in: path, required: true, schema: {type: string}, example: orders, description: "1 to 200 bytes without a slash."}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, example: billing}
     keyID: {name: id, in: path, required: true, schema: {type: string}, description: An encryption key's ID.}
-    wait: {name: wait, in: query, schema: {type: number, minimum: 0, maximum: 60, default: 0}, description: The longest wait.}
+    wait: {name: wait, in: query, schema: {type: number, minimum: 0, maximum: 60}, description: The longest wait. Default none.}
     pageSize: {name: pageSize, in: query, schema: {type: integer, minimum: 1}, description: Returns one page of at most this size.}
     pageToken: {name: pageToken, in: query, schema: {type: string}, description: "The nextPageToken of the page before, from any agent."}
     under: {name: under, in: query, schema: {type: string}, description: Only keys with this prefix.}

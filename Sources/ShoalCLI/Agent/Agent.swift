@@ -3,7 +3,6 @@ import Foundation
 import Logging
 import Shoal
 import ShoalAdmin
-import ShoalGRPC
 import Synchronization
 
 /// One run of an agent: it starts the HTTP API and the mesh, then runs until it leaves or is stopped.
@@ -14,6 +13,10 @@ struct Agent {
   let admin: AdminServer.Configuration
   /// Where gRPC is served; nil when it is not.
   let grpc: AdminAddress?
+  /// Where DNS is served; nil when it is not.
+  let dns: AdminAddress?
+  /// The changes of `shoal tags --persist`; nil without a state file.
+  let tags: PersistentTags?
   /// Exports metrics and spans; nil when nothing is exported.
   let exporter: OTLPExporter?
   let log: AgentLog
@@ -45,30 +48,25 @@ struct Agent {
     FileDescriptorLimit.raiseLimit(to: 65_536)
     // The control API starts before the mesh. If it cannot start, other members do not see the agent join and leave
     // again.
-    let server = try await AdminServer.start(admin)
-    let grpcServer: MeshGRPCServer?
-    do { grpcServer = try await startGRPC(beside: server) } catch {
-      await server.shutdown()
-      throw error
-    }
+    let servers = try await AgentServers(admin: admin, grpc: grpc, dns: dns)
     let mesh: Mesh
     do {
       mesh = try await startMesh()
     } catch {
-      await grpcServer?.shutdown()
-      await server.shutdown()
+      await servers.shutdown()
       // The agent was told to stop while it joined, and has left the members that had admitted it. This is no
       // failure.
       if signals.hasFired, (error as? MeshError)?.code == .stopped { return log.release() }
       throw Self.explained(error)
     }
-    let reload = AgentReload(mesh: mesh, log: log, settings: settings, typed: typed)
-    server.serve(mesh) { try await reload.perform() }
+    let reload = AgentReload(mesh: mesh, log: log, settings: settings, typed: typed, tags: tags)
+    servers.api.serve(mesh, of: reload)
+    servers.dns?.serve(mesh)
     signals.onHangUp { await Self.reload(by: reload, logger: self.mesh.logger) }
     if isReloadDue.withLock({ $0 }) { await Self.reload(by: reload, logger: self.mesh.logger) }
-    announce(mesh, server, grpcServer, at: begun)
+    announce(mesh, servers, at: begun)
     let manager = SystemdNotifier()
-    manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(server.address)")
+    manager?.tell("READY=1", "STATUS=Listening on \(mesh.boundEndpoint), control API on \(servers.api.address)")
     signals.onFirst { await mesh.leave() }
     let companions = Task { [exporter, peers] in
       async let watching: Void? = manager?.watch(mesh)
@@ -81,24 +79,18 @@ struct Agent {
     companions.cancel()
     await companions.value
     await mesh.shutdown()
-    await grpcServer?.shutdown()
-    await server.shutdown()
+    await servers.shutdown()
     if let ban = mesh.banNotice { throw CommandFailure("\(ban).", status: .evicted) }
     try Self.judge(reason, name: self.mesh.name)
   }
 
   private static func reload(by reload: AgentReload, logger: Logger) async {
     do {
-      let report = try await reload.perform()
+      let report = try await reload.reload()
       logger.notice("\(report.sentence)")
     } catch {
       logger.error("reload failed; keeping the current settings: \(error)")
     }
-  }
-
-  private func startGRPC(beside server: AdminServer) async throws -> MeshGRPCServer? {
-    guard let grpc else { return nil }
-    return try await MeshGRPCServer.start(beside: server, at: grpc, answersRequests: true)
   }
 
   private func startMesh() async throws -> Mesh {
@@ -109,13 +101,11 @@ struct Agent {
 
   /// Writes the first line of the log, by which scripts learn the chosen ports. It has the time of the start, since
   /// the lines of the join follow it.
-  private func announce(_ mesh: Mesh, _ server: AdminServer, _ grpcServer: MeshGRPCServer?, at time: Date) {
+  private func announce(_ mesh: Mesh, _ servers: AgentServers, at time: Date) {
     let myself = mesh.myself
-    let grpc = grpcServer.map { "gRPC on \($0.address), " } ?? ""
-    let metrics = server.metricsAddress.map { "metrics on \($0), " } ?? ""
     log.release(
       first: log.format.line(
-        level: .info, message: "listening on \(mesh.boundEndpoint), \(grpc)\(metrics)control API on \(server.address)",
+        level: .info, message: "listening on \(mesh.boundEndpoint), \(servers.addresses)",
         metadata: [
           "name": "\(myself.name)", "node": "\(myself.id.short)", "status": "\(myself.status)",
           "incarnation": "\(myself.incarnation)", "advertise": "\(mesh.endpoint)", "cluster": "\(mesh.clusterID)",

@@ -91,6 +91,12 @@ struct AgentCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
+      "Address at which DNS answers for pools and members, without a token, as in 127.0.0.1:8600. Default: off.",
+      valueName: "host:port"))
+  var dns: String?
+
+  @Option(
+    help: ArgumentHelp(
       "OpenTelemetry collector (HTTP) for metrics and spans, as in http://127.0.0.1:4318.",
       valueName: "url"))
   var otlp: String?
@@ -115,6 +121,12 @@ struct AgentCommand: AsyncParsableCommand {
     }
     if let metricsAddress, [member.bindAddress, admin, grpc].contains(metricsAddress), !metricsAddress.hasSuffix(":0") {
       throw ValidationError("--metrics-address is \(metricsAddress), as is another address; give it a port of its own.")
+    }
+    if let dns, (try? AdminAddress(dns)) == nil {
+      throw ValidationError("The value '\(dns)' is invalid for '--dns': write HOST:PORT, as in 127.0.0.1:8600.")
+    }
+    if let dns, [member.bindAddress, admin, grpc, metricsAddress].contains(dns), !dns.hasSuffix(":0") {
+      throw ValidationError("--dns is \(dns), as is another address; give DNS a port of its own.")
     }
     if dev, !member.seeds.isEmpty || member.coordination.stateFile != nil {
       throw ValidationError(
@@ -169,15 +181,30 @@ struct AgentCommand: AsyncParsableCommand {
     let exporter = try exporter(logger: logger)
     var mesh = try meshConfiguration(logger: logger)
     mesh.tracer = exporter?.tracer
+    let tags = try persistentTags(of: mesh.name, logger: logger)
+    mesh.tags = PersistentTags.applying(tags?.changes ?? [:], to: mesh.tags)
     let peers = PeerFile(for: member)
     mesh.formerPeers = peers?.read(logger: logger) ?? []
     let agent = Agent(
       mesh: mesh, peers: peers,
       admin: try await listening(by: settings, logger: logger).adminConfiguration(logger: logger),
-      grpc: try grpc.map { try AdminAddress($0) },
+      grpc: try grpc.map { try AdminAddress($0) }, dns: try dns.map { try AdminAddress($0) }, tags: tags,
       exporter: exporter, log: log, signals: signals, settings: settings,
       typed: Array(CommandLine.arguments.dropFirst(2)))
     try await agent.run()
+  }
+
+  /// Returns the changes of `shoal tags --persist`; nil without a state file.
+  private func persistentTags(of name: String, logger: Logger) throws -> PersistentTags? {
+    guard let stateFile = member.coordination.stateFile else { return nil }
+    let tags: PersistentTags
+    do { tags = try PersistentTags(of: name, beside: stateFile) } catch { throw Agent.explained(error) }
+    if !tags.changes.isEmpty {
+      logger.notice(
+        "changes by \"shoal tags --persist\" override the configured tags; to end one, set that tag without --persist, or remove the file to end all",
+        metadata: ["tags": "\(tags.changes.keys.sorted().joined(separator: ", "))", "file": "\(tags.path)"])
+    }
+    return tags
   }
 
   /// Returns this command, with the default `admin` address if the agent cannot listen where `SHOAL_ADMIN` says. That
@@ -304,7 +331,7 @@ struct AgentCommand: AsyncParsableCommand {
     do {
       var configuration = try member.configuration(keys: keys, logger: logger)
       configuration.secureSender = { try await SeedDiscoveryHTTPSClient.send($0) }
-      configuration.healthCheck = try service.healthCheck()
+      configuration.healthCheck = try service.healthCheck(logger: logger)
       return configuration
     } catch { throw Agent.explained(error) }
   }

@@ -16,14 +16,14 @@ extension AgentOption {
       store-file lost-partition-wait partitions shared-home tolerated-freeze tolerated-pause cross-region-timeout \
       suspicion admin admin-token-file admin-tls-cert admin-tls-key admin-tls-client-ca grpc otlp log-level log-format \
       panic-threshold check-http check-tcp check-command check-interval check-timeout check-failures check-successes \
-      data-dir metrics-address founding-patience pool-hold
+      data-dir metrics-address founding-patience pool-hold check-host dns seed-command-timeout
       """
     return single.utf8.split(separator: UInt8(ascii: " ")).map { AgentOption(String(Substring($0))) }
       + ["seed", "voter", "store-home", "admin-allow-origin"].map { AgentOption($0, isRepeating: true) }
       + ["tag", "seed-header", "otlp-header"].map { AgentOption($0, isRepeating: true, hasNames: true) }
       + [
         "not-eligible", "join-only", "leave-for-good", "accept-any-spare", "compress", "insecure",
-        "check-starts-unavailable",
+        "check-starts-unavailable", "check-follow-redirects",
       ].map {
         AgentOption($0, isFlag: true)
       }

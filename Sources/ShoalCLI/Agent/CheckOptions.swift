@@ -1,5 +1,6 @@
 #if Tools
 import ArgumentParser
+import Logging
 import Shoal
 import ShoalAdmin
 import ShoalOptions
@@ -10,12 +11,26 @@ struct CheckOptions: ParsableArguments {
     help: ArgumentHelp(
       "Check the service beside this agent by a GET request; a status of 200 to 399 passes.", valueName: "url"),
     transform: { text in
-      guard let check = ServiceCheck(url: text) else {
+      guard let page = CheckedPage(url: text) else {
         throw ValidationError("write a URL as in http://127.0.0.1:8080/health; for a password, use --check-command")
       }
-      return check
+      return page
     })
-  var checkHttp: ServiceCheck?
+  var checkHttp: CheckedPage?
+
+  @Flag(help: "Let --check-http follow redirects on the same host. Without this, every redirect passes.")
+  var checkFollowRedirects = false
+
+  @Option(
+    help: ArgumentHelp(
+      "Name that --check-http uses for TLS and the header Host. Default: the URL's host.", valueName: "name"),
+    transform: { text in
+      guard text.wholeMatch(of: /[A-Za-z0-9_.-]{1,253}/) != nil else {
+        throw ValidationError("write a host name without a port, as in shop.example.com")
+      }
+      return text
+    })
+  var checkHost: String?
 
   @Option(
     help: ArgumentHelp("Check the service by opening a TCP connection.", valueName: "host:port"),
@@ -23,17 +38,17 @@ struct CheckOptions: ParsableArguments {
       guard let address = try? AdminAddress(text), address.port != 0 else {
         throw ValidationError("write a host and a port, as in 127.0.0.1:5432")
       }
-      return ServiceCheck.tcp(address)
+      return address
     })
-  var checkTcp: ServiceCheck?
+  var checkTcp: AdminAddress?
 
   @Option(
     help: ArgumentHelp("Check the service by a shell command; the exit status 0 passes.", valueName: "command"),
     transform: { text in
       guard !text.allSatisfy(\.isWhitespace) else { throw ValidationError("write a command, as in pg_isready") }
-      return ServiceCheck.command(text)
+      return text
     })
-  var checkCommand: ServiceCheck?
+  var checkCommand: String?
 
   @Option(
     help: ArgumentHelp("Pause between two checks, 0.05 to 3600. Default 2.", valueName: "seconds"), transform: seconds)
@@ -59,8 +74,6 @@ struct CheckOptions: ParsableArguments {
   @Flag(help: "Get no calls until the first check has passed.")
   var checkStartsUnavailable = false
 
-  private var checks: [ServiceCheck] { [checkHttp, checkTcp, checkCommand].compactMap(\.self) }
-
   @Sendable private static func seconds(_ text: String) throws -> Duration {
     let seconds = try UnitParser.seconds(text)
     guard (0.05...3_600).contains(seconds) else { throw ValidationError("write 0.05 to 3600 seconds") }
@@ -74,25 +87,49 @@ struct CheckOptions: ParsableArguments {
 
   func validate() throws {
     let kinds = "--check-http, --check-tcp and --check-command"
-    guard checks.count <= 1 else { throw ValidationError("Give only one of \(kinds); a command can combine checks.") }
+    let checks = [checkHttp != nil, checkTcp != nil, checkCommand != nil].count { $0 }
+    guard checks <= 1 else { throw ValidationError("Give only one of \(kinds); a command can combine checks.") }
     let given = [
       ("interval", checkInterval != nil), ("timeout", checkTimeout != nil), ("failures", checkFailures != nil),
       ("successes", checkSuccesses != nil), ("starts-unavailable", checkStartsUnavailable),
     ]
-    if checks.isEmpty, let (name, _) = given.first(where: \.1) {
+    if checks == 0, let (name, _) = given.first(where: \.1) {
       throw ValidationError("--check-\(name) has no effect without one of \(kinds).")
+    }
+    if checkHttp == nil, checkFollowRedirects || checkHost != nil {
+      throw ValidationError(
+        "--check-\(checkHost == nil ? "follow-redirects" : "host") has no effect without --check-http.")
     }
   }
 
   /// Returns nil without a check.
-  func healthCheck() throws -> HealthCheck? {
-    guard let check = checks.first else { return nil }
+  func healthCheck(logger: Logger) throws -> HealthCheck? {
     let timeout = checkTimeout ?? .seconds(2)
+    guard let check = try check(timeout: timeout, logger: logger) else { return nil }
     var health = HealthCheck(
       interval: checkInterval ?? .seconds(2), timeout: timeout, failuresToStepAside: checkFailures ?? 3,
-      startsUnavailable: checkStartsUnavailable, try check.prepare(timeout: timeout))
+      startsUnavailable: checkStartsUnavailable, check)
     (health.successesToReturn, health.isForOtherProcess) = (checkSuccesses ?? 2, true)
     return health
+  }
+
+  /// Returns a function that runs the check once, and throws why it has failed; nil without a check.
+  private func check(timeout: Duration, logger: Logger) throws -> (@Sendable () async throws -> Void)? {
+    if var page = checkHttp {
+      page.name = checkHost ?? page.name
+      let check = try HTTPCheck(page, followsRedirects: checkFollowRedirects, timeout: timeout, logger: logger)
+      return { try await check.run() }
+    }
+    if let address = checkTcp { return { try await TCPCheck.run(at: address, timeout: timeout) } }
+    if let command = checkCommand { return { try await Self.run(command) } }
+    return nil
+  }
+
+  private static func run(_ command: String) async throws {
+    // All members can read a command's output, so it gets none of the agent's secrets.
+    let script = "exec </dev/null; unset SHOAL_KEY SHOAL_TOKEN SHOAL_SEED_HEADER SHOAL_OTLP_HEADER; \(command)"
+    let (status, output) = try await PipedCommand.run(script: script, keeping: CheckFailure.quotedLimit)
+    guard status == 0 else { throw CheckFailure("the command exited with status \(status)", quoting: output) }
   }
 }
 #endif

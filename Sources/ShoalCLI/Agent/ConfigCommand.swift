@@ -107,7 +107,7 @@ struct TagsCommand: AsyncParsableCommand {
     abstract: "Change an agent's tags, which all members see.",
     discussion: """
       KEY=VALUE sets a tag, and KEY= removes it. Other tags are kept. A restart or a reload restores the configured \
-      tags. Needs the agent's token.
+      tags, except those that were last changed with --persist. Needs the agent's token.
 
         shoal tags role=db zone=
       """)
@@ -117,13 +117,16 @@ struct TagsCommand: AsyncParsableCommand {
   @Argument(help: ArgumentHelp("A tag to set. An empty value removes the tag.", valueName: "key=value"))
   var tags: [TagOption]
 
+  @Flag(help: "Keep these changes through reloads and restarts. The agent needs --data-dir.")
+  var persist = false
+
   @Flag(help: "Print JSON.")
   var json = false
 
   func run() async throws {
     let changes = Dictionary(tags.map { ($0.name, $0.value) }, uniquingKeysWith: { $1 })
     let report = try await agent.ask("to change its tags", timeout: .seconds(15)) { client in
-      try await client.setTags(changes)
+      try await client.setTags(changes, persists: persist)
     }
     let all = report.tags.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
     try StandardOutput.say(report, asJSON: json, or: "\(report.name) has the tags: \(all.isEmpty ? "none" : all)")

@@ -81,7 +81,9 @@ final class HeldLock: Sendable {
   /// - Throws: `Lost` when too little of the lease is left to begin; `CommandFailure` when the command cannot be run.
   func run(_ command: [String]) async throws -> LockedCommandOutcome {
     guard !isLost, timeLeft > lease / 5 else { throw Lost() }
-    let started = try RunningChildProcess(command, variable: "\(Self.variable)=\(token)") { self.timeLeft > .zero }
+    let started = try RunningChildProcess(.inPlace(command, variable: "\(Self.variable)=\(token)")) {
+      self.timeLeft > .zero
+    }
     state.withLock { $0.command = started }
     let stopping = Task { await stop(started) }
     var ending = await started.end()

@@ -9,13 +9,17 @@ struct ProcessTree {
   /// Programs that run a command in a new session, and wait for it.
   private static let launchers = ["su", "runuser", "sudo"]
 
-  /// This program's session, and those that launchers have started.
-  private var sessions: Set<pid_t> = [getsid(0)]
+  /// The command's session, and those that launchers have started.
+  private var sessions: Set<pid_t>
   /// The children that this program had before the command, as a script passes them on by `exec`, and their groups.
   private var foreign: (children: [pid_t], groups: Set<pid_t>) = ([], [])
 
-  /// Create the tree before the command starts.
+  /// Creates the tree of a command that has a session of its own.
+  init(session: pid_t) { sessions = [session] }
+
+  /// Creates the tree of a command in this program's session. Call it before the command starts.
   init() {
+    sessions = [getsid(0)]
     let children = Self.children(of: getpid())
     foreign = (children, groups(from: children))
   }

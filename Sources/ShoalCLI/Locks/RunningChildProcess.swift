@@ -3,12 +3,12 @@ import Foundation
 import ShoalOptions
 import Synchronization
 
-/// The command of `shoal lock`, `once` or `watch`. Unless it gets an input of its own, it runs in the place of this
-/// program: with its streams and terminal, and with the signals that this program gets.
+/// The command of `shoal lock`, `once` or `watch`, or of a health check. A command in the place of this program also gets
+/// its signals.
 ///
 /// The command leads a process group, so that signals also reach the programs that it has started. A signal to end also
 /// reaches the other groups in its `ProcessTree`, and the command then counts as running until all are empty. After a
-/// normal exit, programs in the background are left alone. If this program is killed, a watcher kills the groups.
+/// normal exit, only a background command's programs are killed. If this program is killed, a watcher kills the groups.
 final class RunningChildProcess: Sendable {
   private struct State {
     /// The command's process ID, which also names its group. Nil before the start, and after the end.
@@ -25,12 +25,12 @@ final class RunningChildProcess: Sendable {
 
     /// Whether the command got SIGKILL. Groups that appear later get it too.
     var isKilled = false
-    var tree = ProcessTree()
+    var tree: ProcessTree?
 
     /// Finds the further groups that the command's programs have made, and tells the watcher of them.
     mutating func otherGroups() -> [pid_t] {
-      guard let group else { return [] }
-      let others = tree.groups().filter { $0 != group && $0 != killer?.processID }.sorted()
+      guard let group, let groups = tree?.groups() else { return [] }
+      let others = groups.filter { $0 != group && $0 != killer?.processID }.sorted()
       killer?.watch([group] + others)
       return others
     }
@@ -39,25 +39,19 @@ final class RunningChildProcess: Sendable {
   /// Signals that tell a command to end.
   private static let interruptions = [SIGHUP, SIGINT, SIGQUIT, SIGTERM]
 
-  private let isInPlace: Bool
+  private let command: ChildCommand
   private let jobControl: TerminalJobControl?
   private let mayRun: @Sendable () -> Bool
   private let state = Mutex(State())
 
   /// Starts a command.
   ///
-  /// - Parameters:
-  ///   - command: the last arguments of this program.
-  ///   - variable: one more variable of the command's environment, as in `NAME=VALUE`.
-  ///   - input: the command's standard input; nil for that of this program.
-  ///   - mayRun: is asked before a stopped command is continued. If it returns false, the command is killed instead.
+  /// - Parameter mayRun: is asked before a stopped command is continued. If it returns false, the command is killed.
   /// - Throws: `CommandFailure` with the status that a shell has for a command that is missing or cannot be run.
-  init(
-    _ command: [String], variable: String? = nil, input: Int32? = nil, mayRun: @escaping @Sendable () -> Bool = { true }
-  ) throws(CommandFailure) {
+  init(_ command: ChildCommand, mayRun: @escaping @Sendable () -> Bool = { true }) throws(CommandFailure) {
     self.mayRun = mayRun
-    isInPlace = input == nil
-    jobControl = isInPlace ? TerminalJobControl() : nil
+    self.command = command
+    jobControl = command.isInPlace ? TerminalJobControl() : nil
     // While SIGCHLD is ignored, as this program's parent may have set it, the system does not keep the exit status.
     signal(SIGCHLD, SIG_DFL)
     Self.adoptOrphans()
@@ -65,17 +59,19 @@ final class RunningChildProcess: Sendable {
       // Signals that come meanwhile wait for the state's lock, and so reach the command.
       try state.withLock { state throws(ProcessSpawner.Failure) in
         // A signal that was ignored from the beginning, as by `nohup`, is ignored by the command as well.
-        let caught = isInPlace ? Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU] : []
+        let caught = command.isInPlace ? Self.interruptions + [SIGUSR1, SIGUSR2, SIGTSTP, SIGTTIN, SIGTTOU] : []
         CaughtSignals.handle(caught.filter { !CaughtSignals.isIgnored($0) }) { self.received($0) }
-        let (group, killer) = try ProcessGroupWatchdog.startCommand(
-          ofLast: command.count, variable: variable, input: input)
+        let tree = command.isBackground ? nil : ProcessTree()
+        let (group, killer) = try ProcessGroupWatchdog.start(command)
+        state.tree = tree ?? ProcessTree(session: group)
         if let jobControl, jobControl.isForCommand { jobControl.give(to: group) }
         (state.group, state.killer) = (group, killer)
         state.listener = jobControl == nil ? nil : .listening(in: group)
       }
     } catch {
       throw CommandFailure(
-        "\(command[0]) could not be run: \(error).", status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
+        "\(command.name) could not be run: \(error).",
+        status: error.number == ENOENT ? .noSuchCommand : .unusableCommand)
     }
   }
 
@@ -159,7 +155,8 @@ final class RunningChildProcess: Sendable {
     var (status, heard): (Int32?, Int32?)
     while status == nil {
       var change: Int32 = 0
-      let child = unsafe waitpid(-1, &change, WUNTRACED)
+      // Beside a background command, this program may await other children.
+      let child = unsafe waitpid(command.isBackground ? group : -1, &change, WUNTRACED)
       if child < 0 {
         if errno != EINTR { status = ExitStatus.failure.rawValue << 8 }
       } else if let number = Self.stop(in: change) {
@@ -171,7 +168,8 @@ final class RunningChildProcess: Sendable {
       }
     }
     let ending = ending(status: status ?? 0, heard: heard ?? listener?.dismiss(), group: group)
-    if (isInPlace ? ending.interruption : interruption) != nil { waitUntilEmpty(group) }
+    if command.isBackground { send(SIGKILL) }
+    if (command.isInPlace ? ending.interruption : interruption) != nil { waitUntilEmpty(group) }
     state.withLock { state in
       state.group = nil
       state.killer?.dismiss()
@@ -209,10 +207,12 @@ final class RunningChildProcess: Sendable {
       // A program that has just lost its parent may be missing in one reading of the tree, so it is read again.
       guard let left = isRunning ? group : others.first ?? state.withLock({ $0.otherGroups().first }) else { return }
       rounds += 1
+      // A health check must not fail because it has left a program that cannot be killed.
+      if command.isBackground, rounds > 5 { return }
       if rounds == 100 {
         state.withLock { $0.hasLeftovers = true }
         jobControl?.take(from: group)
-        let waiting = isInPlace ? "The lock is kept" : "Waiting"
+        let waiting = command.isInPlace ? "The lock is kept" : "Waiting"
         StandardError.hint("\(waiting) until process group \(left) has ended; Ctrl-C kills it.")
       }
       usleep(20_000)

@@ -11,10 +11,8 @@ struct ProcessGroupWatchdog {
   ///
   /// The watcher starts first, and the command's process writes its ID to it before the command runs. The watcher has a
   /// group of its own, so it outlives a SIGKILL to this program's group. Without `/bin/sh`, there is no watcher.
-  ///
-  /// The parameters are those of `ProcessSpawner.command`.
-  static func startCommand(
-    ofLast count: Int, variable: String? = nil, input: Int32? = nil
+  static func start(
+    _ command: ChildCommand
   ) throws(ProcessSpawner.Failure) -> (group: pid_t, watchdog: ProcessGroupWatchdog?) {
     let watchdog = try ProcessGroupWatchdog(
       """
@@ -25,7 +23,7 @@ struct ProcessGroupWatchdog {
       """,
       group: 0)
     do {
-      let group = try ProcessSpawner.command(ofLast: count, variable: variable, input: input, report: watchdog?.ends[1])
+      let group = try ProcessSpawner.command(command, report: watchdog?.ends[1])
       return (group, watchdog)
     } catch {
       watchdog?.dismiss()

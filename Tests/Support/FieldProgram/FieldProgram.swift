@@ -10,6 +10,7 @@ import Programs
     let arguments = ProcessInfo.processInfo.arguments
     switch arguments[1] {
     case "crowd": try await CrowdProcess.run(at: arguments[2])
+    case "pool": try await LargePoolProcess.run(arguments[2])
     case "journals":
       try await JournalProcess.run(JSONDecoder().decode(JournalProcess.Settings.self, from: Data(arguments[2].utf8)))
     default:

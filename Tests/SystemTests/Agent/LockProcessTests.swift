@@ -159,7 +159,7 @@ import Testing
         char *const arguments[] = {"/bin/true", 0}, *const variables[] = {0};
         signal(SIGTSTP, SIG_DFL);
         pthread_atfork(0, 0, suspend);
-        return shoal_spawn(arguments, variables, 0, -1, false, -1) < 0;
+        return shoal_spawn(arguments, variables, (struct shoal_setup){0, -1, -1, -1, true}) < 0;
       }
       """
     try await withFolder { folder in
