@@ -126,6 +126,20 @@ import Testing
     }
   }
 
+  @Test("a worker sends no message before its first call, and none once its calls have ended")
+  func idle() async throws {
+    try await run { cluster in
+      func sent() -> Double? { cluster[3].metrics.first { $0.name.hasSuffix("messages_accepted_total") }?.value }
+      let (store, atStart) = (cluster[3].store("s", of: Int.self), try #require(sent()))
+      try await cluster.run(for: .seconds(120))
+      #expect(sent() == atStart)
+      try await store.set("k", 1)
+      let afterCall = try #require(sent())
+      try await cluster.run(for: .seconds(120))
+      #expect(afterCall > atStart && sent() == afterCall)
+    }
+  }
+
   @Test("a client whose home is a worker uses the stores")
   func client() async throws {
     try await run { cluster in

@@ -42,7 +42,10 @@ extension FieldTests {
         #expect(try network.shoal("n2", "drain").isSuccess)
         network.signal("n3", SIGKILL)
         try await awaitAnswers(from: "n1")
+        // The pool now holds n3, whose service runs on, until an operator evicts it.
         #expect(try network.shoal("n1", "drain").isSuccess)
+        try await awaitAnswers(from: "n3")
+        #expect(try network.shoal("n1", "evict", "n3").isSuccess)
         try await run("[ $(curl -s -o /dev/null -w '%{http_code}' 127.0.0.1:8080) = 503 ]", on: "n1", in: network)
       }
     }
