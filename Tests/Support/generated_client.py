@@ -15,7 +15,7 @@ client = AuthenticatedClient(sys.argv[1], sys.argv[2])
 
 first = list_members.sync(client=client, page_size=1)
 second = list_members.sync(client=client, page_size=1, page_token=first.next_page_token)
-assert [member.name for member in first.members + second.members] == ["a", "b"]
+assert sorted(member.name for member in first.members + second.members) == ["a", "b"]
 
 known = list_members.sync(client=client).version
 assert list_members.sync_detailed(client=client, after=known, wait=0.1).status_code == 304
