@@ -48,6 +48,9 @@ package final class APIConcurrencyLimits: Sendable {
   /// The number of calls that wait in the queue.
   package var queuedCount: Int { limiters[.ordinary]?.waitingCount ?? 0 }
 
+  /// Whether a further ordinary call would be queued or refused.
+  package var isBusy: Bool { limiters[.ordinary]?.isFull ?? false }
+
   /// Counts a call until the returned place is deallocated. Returns nil for an operation without a budget.
   ///
   /// - Parameters:

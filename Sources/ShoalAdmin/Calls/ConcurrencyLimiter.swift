@@ -65,6 +65,9 @@ package final class ConcurrencyLimiter: Sendable {
   /// The number of callers that wait for a place.
   package var waitingCount: Int { state.withLock { $0.waiters.count } }
 
+  /// Whether all places are taken.
+  package var isFull: Bool { state.withLock { $0.count >= limit } }
+
   /// Takes a place. Returns nil when the limit is reached.
   package func enter(isSlow: Bool = false) -> Place? {
     state.withLock { takePlace(in: &$0, isSlow: isSlow) } ? Place(in: self, isSlow: isSlow) : nil

@@ -6,7 +6,7 @@ import ShoalAdmin
 final class GRPCStalledReader: ChannelInboundHandler {
   typealias InboundIn = NIOAny
 
-  /// How long a connection may take no bytes while calls are queued. It is below the time for which these wait.
+  /// How long a connection may take no bytes while all places are taken. A queued call waits longer than that.
   private static let limit = TimeAmount.seconds(3)
 
   private let budgets: APIConcurrencyLimits
@@ -21,7 +21,7 @@ final class GRPCStalledReader: ChannelInboundHandler {
       let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
       watch = context.eventLoop.scheduleRepeatedTask(initialDelay: Self.limit, delay: .seconds(1)) { [budgets] _ in
         // From this place in the pipeline, the close does not wait for TLS's closing message.
-        if budgets.queuedCount > 0 { bound.value.close(promise: nil) }
+        if budgets.isBusy { bound.value.close(promise: nil) }
       }
     }
     context.fireChannelWritabilityChanged()
