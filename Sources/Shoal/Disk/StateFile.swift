@@ -27,7 +27,7 @@ package final class StateFile: Sendable {
   private let hasSpareUID = Atomic(false)
 
   /// - Parameter isDisposable: whether the file may be a copy, such as from a machine image. That of another name then
-  ///   counts as missing, as does one that a power loss has left without content.
+  ///   counts as missing. So does a file that a power loss has left without content.
   /// - Throws: `MeshError` with code `.invalidConfiguration` when the file cannot be read or written, belongs to
   ///   another member, or is in use; `.diskFailed` when the disk is full or damaged.
   init(path: String, cluster: String, name: String, isDisposable: Bool, on disk: any StateFileSystem) throws(MeshError)
