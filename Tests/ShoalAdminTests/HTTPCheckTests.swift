@@ -41,6 +41,12 @@ struct HTTPCheckTests {
     ])
   func closed(text: String, expected: String) { #expect(outcome(of: text, closes: true) == expected) }
 
+  @Test("without a name of its own, the header Host has the URL's host and port, as in release 0.6")
+  func authority() {
+    let urls = ["http://127.0.0.1/", "https://[::1]/", "http://localhost:8080/"]
+    #expect(urls.map { CheckedPage(url: $0)?.authority } == ["127.0.0.1:80", "[::1]:443", "localhost:8080"])
+  }
+
   @Test("an endless body is complete after 10 KiB, and endless headers fail")
   func endless() {
     let long = String(repeating: "x", count: 400_000)

@@ -24,10 +24,13 @@ package struct CheckedPage: Sendable, Equatable {
     isSecure = scheme == "https"
   }
 
-  /// The value of the header `Host`, which omits the scheme's usual port.
+  /// The value of the header `Host`. Beside a name of its own, it omits the scheme's usual port, as browsers do.
   package var authority: String {
     let host = name.contains(":") ? "[\(name)]" : name
-    return address.port == (isSecure ? 443 : 80) ? host : "\(host):\(address.port)"
+    let usualPort: UInt16 = isSecure ? 443 : 80
+    let hasOwnName = name != address.host
+    if hasOwnName, address.port == usualPort { return host }
+    return "\(host):\(address.port)"
   }
 
   /// The request as failures and logs name it. The query is left out, because it may hold a secret.
