@@ -140,6 +140,20 @@ import Testing
     #expect(Self.pool(members, at: 5_000, doubtfulSince: 100).members.isEmpty)
   }
 
+  @Test("in every state of three members, a pool stays the same until the time that it names", arguments: [0, 1])
+  func validity(threshold: Double) {
+    for states in Self.allStates where states[3] == .available {
+      let members = states.prefix(3).enumerated().map { (Self.member($0, $1), -4 * $0) }
+      let first = Self.pool(members, at: 1, threshold: threshold)
+      for now in [5, 8, 12, 16, 93, 97, 101] where first.validUntil.map({ Self.instant(now) < $0 }) ?? true {
+        #expect(Self.pool(members, at: now, threshold: threshold) == first, "\(states) at \(now) s")
+      }
+    }
+    let replaced = [(Self.member(0, .silent), -500), (Self.member(1, .available), 0)]
+    #expect(Self.pool(replaced, at: 16, threshold: 1) != Self.pool(replaced, at: 1, threshold: 1))
+    #expect(Self.pool(replaced, at: 1, threshold: 1).validUntil == Self.instant(15) + 1)
+  }
+
   @Test("a deploy under new names holds nothing, whether the new members come first or last", arguments: [-5, 5])
   func deploy(offset: Int) {
     let old = (0..<4).map { (Self.member($0, .left), $0) }

@@ -68,6 +68,7 @@ final class EventPublisher: Sendable {
   let doubt = ViewCache<Bool>()
   let trustedMembers = ViewCache<[Member]>()
   let poolHistory = ViewCache<PoolHistory>()
+  let shownPools = PoolCache()
   let dropouts = PoolDropouts()
   let pools: CandidatePools
   let load = CPUUsageMeter()

@@ -10,6 +10,10 @@ final class UnresponsiveMembers: Sendable {
   }
 
   private let state = Mutex(State())
+  private let changes = Atomic<UInt64>(0)
+
+  /// Grows after each change.
+  var revision: UInt64 { changes.load(ordering: .acquiring) }
 
   func isResponsive(_ id: NodeID) -> Bool {
     state.withLock { !$0.suspects.contains(id) && !$0.silent.contains(id) }
@@ -28,6 +32,7 @@ final class UnresponsiveMembers: Sendable {
     state.withLock { state in
       let before = state.suspects
       state.suspects = Set(suspects)
+      if state.suspects != before { changes.add(1, ordering: .releasing) }
       return before.symmetricDifference(state.suspects).subtracting(state.silent).sorted()
     }
   }
@@ -37,6 +42,7 @@ final class UnresponsiveMembers: Sendable {
   func noteSilence(of id: NodeID, _ isSilent: Bool) -> Bool {
     state.withLock { state in
       let isUpdate = isSilent ? state.silent.insert(id).inserted : state.silent.remove(id) != nil
+      if isUpdate { changes.add(1, ordering: .releasing) }
       return isUpdate && !state.suspects.contains(id)
     }
   }

@@ -16,5 +16,7 @@ final class ViewCache<Value: Sendable>: Sendable {
 
 extension EngineDriver {
   /// Grows with each change of the member's view or its doubts.
-  var viewRevision: UInt64 { read { $0.membersRevision + $0.suspectsRevision + $0.doubtsRevision } }
+  var viewRevision: UInt64 {
+    read { $0.membersRevision + $0.suspectsRevision + $0.doubtsRevision } + unresponsiveMembers.revision
+  }
 }

@@ -60,6 +60,11 @@ extension Mesh {
     outlet.failedCalls.pick(rule, from: members, with: dice)
   }
 
+  /// Chooses a member of a pool, which may be this one. Costs a pass over the pool only after a failed request.
+  package func pick(_ rule: PickRule, in pool: MemberPool) -> Member? {
+    outlet.failedCalls.avoided.isEmpty ? pool.choose(by: rule, with: dice) : pick(rule, from: pool.members)
+  }
+
   /// Chooses among the available ones of `trustedMembers`, which may be this one. Costs a pass over all members.
   ///
   /// - Parameter key: a key for which all callers choose alike, as by `pick(forKey:tagged:)`, in place of the rule.

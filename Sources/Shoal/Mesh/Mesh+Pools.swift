@@ -2,12 +2,13 @@ import ShoalCore
 
 extension Mesh {
   /// Returns the members with some tags that should get calls now, and the owners of keys among them. This member is
-  /// one of them if it qualifies. Costs a pass over all members, so keep the result of `pools(tagged:)` for frequent
-  /// calls in a large cluster.
+  /// one of them if it qualifies. The first call after a change of the member list costs a pass over all members.
   ///
   /// - Parameter tags: tags that the members must have.
   public func pool(tagged tags: [String: String] = [:]) -> MemberPool {
-    let pool = poolRule.shownPool(tagged: tags, in: driver.poolView)
+    let pool = publisher.shownPools.pool(tagged: tags, at: driver) {
+      poolRule.shownPool(tagged: tags, in: driver.poolView)
+    }
     guard !pool.heldDead.isEmpty else { return pool }
     var isFirst = false
     publisher.publish([]) { isFirst = $0.heldPools.insert(tags).inserted }
@@ -43,7 +44,7 @@ extension Mesh {
     }
   }
 
-  /// Grows whenever a pool may have changed, except by time alone.
+  /// Grows whenever a member or a pool may have changed, except by time alone.
   package var viewRevision: UInt64 { driver.viewRevision }
 
   package var poolRule: PoolRule { publisher.pools.rule }

@@ -45,12 +45,15 @@ struct LostMembers {
     }
     let together = losses.filter { $0.isRestarting || last.since($0.time) < PoolRule.togetherTime }
     let newcomers = tagged.filter { $0.member.standing.isAnswering && names[$0.member.name]?.count == 1 }
-    let held = Self.unreplaced(together, by: newcomers.map(\.since))
+    let arrivals = newcomers.map(\.since)
+    let held = Self.unreplaced(together, by: arrivals)
     members = held.map(\.member)
 
     let departures = losses.filter { !$0.member.status.isLiving }.map(\.time)
     var ends = history.doubtfulSince == nil ? departures.map { $0 + holdTime } : []
     if last == now { ends += departures.map { $0 + PoolRule.togetherTime } }
+    // A new member makes up for a silent one only for a while.
+    if departures.count < losses.count { ends += arrivals.map { $0 + PoolRule.togetherTime + 1 } }
     validUntil = ends.filter { $0 > now }.min()
   }
 

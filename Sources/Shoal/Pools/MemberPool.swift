@@ -23,12 +23,14 @@ public struct MemberPool: Sendable {
   /// The members that own keys at all callers.
   private var agreed: [Member]
   /// When the pool may change by time alone; nil if it cannot.
-  let validUntil: Instant?
+  package let validUntil: Instant?
   private var rings = Rings()
 
   /// The hash rings of the agreed members and of the others, made at the first question about a key.
   private final class Rings: Sendable {
     let all = Mutex<[LoadBalancingCandidates]>([])
+    /// The index of all `members`, made at the first pick.
+    let candidates = Mutex<LoadBalancingCandidates?>(nil)
   }
 
   init(members: [Member], agreed: [Member], isHeld: Bool, isDoubtful: Bool, validUntil: Instant?) {
@@ -60,6 +62,14 @@ public struct MemberPool: Sendable {
         owners += rings[ring].ranking(of: StableHash.hash(of: key), count: count - owners.count)
       }
       return owners
+    }
+  }
+
+  /// Chooses one of `members`. A custom rule must not ask this pool for a choice.
+  func choose(by rule: PickRule, with dice: LoadBalancingCandidates.Dice) -> Member? {
+    rings.candidates.withLock { candidates in
+      if candidates == nil { candidates = LoadBalancingCandidates(members) }
+      return candidates?.choose(by: rule, with: dice)
     }
   }
 
