@@ -110,9 +110,10 @@ public struct ByteStore: Sendable {
 
   /// The value under a key, from the chosen replica; nil when there is none. With `.nearest` it may be stale.
   public func get(_ key: String, from source: ReadSource) async throws(StoreError) -> StoredValue<[UInt8]>? {
-    guard case .found(let entry) = try await call(source == .owner ? read : .getNearest, on: key) else { return nil }
-    return entry.flatMap { $0.value == nil ? nil : StoredValue($0) }
+    try await call(read(from: source), on: key).value
   }
+
+  func read(from source: ReadSource) -> StoreOperation { source == .owner ? read : .getNearest }
 
   /// Sets the value under a key; see `Store.set`.
   @discardableResult
@@ -125,27 +126,24 @@ public struct ByteStore: Sendable {
   func set(
     _ key: String, _ value: [UInt8], _ life: Duration?, traits: EntryFlags, if condition: StoreCondition
   ) async throws(StoreError) -> UInt64 {
-    guard value.count <= Self.valueLimit else {
-      throw StoreError(
-        .invalidInput, "the value for \(key) has \(value.count) bytes, but the limit is \(Self.valueLimit)")
-    }
-    return try await change(key, to: value, for: life, traits: traits, if: condition)
+    try await call(write(key, value, life, traits: traits, if: condition), on: key).version(of: key)
   }
 
   /// Removes the entry under a key; see `Store.remove`.
   public func remove(_ key: String, if condition: StoreCondition = .always) async throws(StoreError) {
-    _ = try await change(key, to: nil, for: nil, traits: [], if: condition)
+    _ = try await call(write(key, nil, nil, traits: [], if: condition), on: key).version(of: key)
   }
 
-  private func change(
-    _ key: String, to value: [UInt8]?, for life: Duration?, traits: EntryFlags, if condition: StoreCondition
-  ) async throws(StoreError) -> UInt64 {
-    let traits = EntryFlags(rawValue: traits.rawValue | confirmation.traits.rawValue)
-    let outcome = try await call(.set(value, life: life, traits: traits, condition: condition), on: key)
-    guard case .done(let version) = outcome else {
-      throw StoreError(.unknown, "the reply for \(key) cannot be decoded")
+  /// The operation that sets an entry, or removes it if the value is nil.
+  func write(
+    _ key: String, _ value: [UInt8]?, _ life: Duration?, traits: EntryFlags, if condition: StoreCondition
+  ) throws(StoreError) -> StoreOperation {
+    if let value, value.count > Self.valueLimit {
+      throw StoreError(
+        .invalidInput, "the value for \(key) has \(value.count) bytes, but the limit is \(Self.valueLimit)")
     }
-    return version
+    let traits = EntryFlags(rawValue: traits.rawValue | confirmation.traits.rawValue)
+    return .set(value, life: life, traits: traits, condition: condition)
   }
 
   private static func check(_ text: String, _ what: String, in range: ClosedRange<Int>) throws(StoreError) {
@@ -162,19 +160,43 @@ public struct ByteStore: Sendable {
   func call(
     _ operation: StoreOperation, on key: String, partition: Int? = nil
   ) async throws(StoreError) -> StoreOutcome {
+    try validate(operation, on: key)
+    let outcome = try await driver.call(operation, on: key, partition: partition, of: name, timeout: timeout)
+    try outcome.requireSuccess(of: operation, on: key)
+    return outcome
+  }
+
+  func validate(_ operation: StoreOperation, on key: String) throws(StoreError) {
     try Self.check(name, "a store's name", in: 1...128)
     guard !name.utf8.contains(UInt8(ascii: "/")) else {
       throw StoreError(.invalidInput, "the store name \(name) must not contain \"/\"")
     }
     try Self.check(key, "a key", in: 0...Self.keyLimit)
     if case .update(let update) = operation { try Self.check(update.name, "an update's name", in: 0...Self.keyLimit) }
-    switch try await driver.call(operation, on: key, partition: partition, of: name, timeout: timeout) {
+  }
+}
+
+extension StoreOutcome {
+  /// The entry that a read has found.
+  var value: StoredValue<[UInt8]>? {
+    guard case .found(let entry?) = self, entry.value != nil else { return nil }
+    return StoredValue(entry)
+  }
+
+  /// The version that a write has made.
+  func version(of key: String) throws(StoreError) -> UInt64 {
+    guard case .done(let version) = self else { throw StoreError(.unknown, "the reply for \(key) cannot be decoded") }
+    return version
+  }
+
+  func requireSuccess(of operation: StoreOperation, on key: String) throws(StoreError) {
+    switch self {
     case .notApplied(let refusal): throw StoreError(refusal, key: key)
     case .unknown where !operation.isChange: throw StoreError(.noOwner, key: key)
     case .unknown:
       throw StoreError(
         .unknown, "the write of \(key) was not acknowledged, and may have been applied; read the key before you retry")
-    case let outcome: return outcome
+    default: break
     }
   }
 }

@@ -40,6 +40,19 @@ final class StoreDriver: StoreAccessProvider {
   func call(
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration
   ) async throws(StoreError) -> StoreOutcome {
+    try requireStore(store)
+    let start = reporter.meters.now
+    let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
+      begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
+        continuation.resume(returning: $0)
+      }
+    }
+    try finish(operation, since: start, with: outcome)
+    return outcome
+  }
+
+  /// Throws if this member cannot make calls to a store.
+  func requireStore(_ store: String) throws(StoreError) {
     guard hasStores else { throw refusal }
     if !homes.groups.isEmpty, let region = homes.unmetRegion(of: store, in: placements.map) {
       throw StoreError(
@@ -47,19 +60,16 @@ final class StoreDriver: StoreAccessProvider {
         "\(member.identity.name) pins the store \(store) to the region \(region), but its cluster was created without that home; "
           + "correct placement.storeHomes (--store-home), or create a new cluster")
     }
-    let meters = reporter.meters
-    let start = meters.now
-    let outcome = await withCheckedContinuation { (continuation: CheckedContinuation<StoreOutcome, Never>) in
-      begin(operation, on: key, partition: partition, of: store, timeout: timeout) {
-        continuation.resume(returning: $0)
-      }
-    }
-    meters.note(operation.meteredCall, since: start, with: outcome)
+  }
+
+  /// Counts a call that has its outcome. Throws if the call has failed because this member stops.
+  func finish(_ operation: StoreOperation, since start: Instant, with outcome: StoreOutcome) throws(StoreError) {
+    reporter.meters.note(operation.meteredCall, since: start, with: outcome)
     switch outcome {
     case .notApplied(.noOwner) where placements.isClosed,
       .unknown where !operation.isChange && placements.isClosed:
       throw StoreError(.stopped, "\(member.identity.name) has stopped, or is leaving its cluster; ask another member")
-    default: return outcome
+    default: break
     }
   }
 
@@ -77,10 +87,19 @@ final class StoreDriver: StoreAccessProvider {
     _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration,
     _ body: @escaping @Sendable (StoreOutcome) -> Void
   ) {
-    let body = reporter.debug.isOn(.stores) ? logging(operation, on: key, partition: partition, of: store, body) : body
-    let isFirst = placements.add(operation, on: key, partition: partition, of: store, timeout: timeout, body)
-    if isFirst { eventLoop.execute { self.makeCalls() } }
+    if enqueue(operation, on: key, partition: partition, of: store, timeout: timeout, body) { wakeForCalls() }
   }
+
+  /// Queues a call like `begin`, and returns whether `wakeForCalls()` must follow.
+  func enqueue(
+    _ operation: StoreOperation, on key: String, partition: Int?, of store: String, timeout: Duration,
+    _ body: @escaping @Sendable (StoreOutcome) -> Void
+  ) -> Bool {
+    let body = reporter.debug.isOn(.stores) ? logging(operation, on: key, partition: partition, of: store, body) : body
+    return placements.add(operation, on: key, partition: partition, of: store, timeout: timeout, body)
+  }
+
+  func wakeForCalls() { eventLoop.execute { self.makeCalls() } }
 
   private func makeCalls() {
     let calls = placements.takeCalls()
