@@ -51,6 +51,9 @@ package final class APIConcurrencyLimits: Sendable {
   /// Whether a further ordinary call would be queued or refused.
   package var isBusy: Bool { limiters[.ordinary]?.isFull ?? false }
 
+  /// Takes a place without waiting. Returns nil if none is free.
+  func freePlace(in kind: Kind) -> ConcurrencyLimiter.Place? { limiters[kind]?.enter() }
+
   /// Counts a call until the returned place is deallocated. Returns nil for an operation without a budget.
   ///
   /// - Parameters:

@@ -58,27 +58,30 @@ package struct MembersReport: Codable, Sendable, Hashable {
   /// Members in a page whose request names no size.
   private static let usualPageSize = 1_000
 
-  package init(_ mesh: Mesh, selecting selection: MemberSelection = MemberSelection()) {
+  /// - Parameter hash: returns what `versionHash(of:)` returns.
+  package init(
+    _ mesh: Mesh, selecting selection: MemberSelection = MemberSelection(),
+    hashing hash: (Member) -> UInt64 = versionHash
+  ) {
     let (members, isInPanic) = selection.apply(to: selection.known(at: mesh), by: mesh.poolRule)
     self.init(mesh, listing: members)
-    (version, panic) = (
-      Self.version(of: members, marks: doubtful == true && !selection.isTrusted ? 1 : 0), isInPanic ? true : nil
-    )
+    version = Self.version(of: members.map(hash), marks: doubtful == true && !selection.isTrusted ? 1 : 0)
+    panic = isInPanic ? true : nil
   }
 
   /// - Parameter marks: a number for what else the answer says.
-  static func version(of members: [Member], marks: UInt64) -> String {
-    Hexadecimal.digits(
-      members.reduce(marks) { hash, member in
-        let tags = member.tags.sorted { $0.key < $1.key }.map {
-          "\($0.key.debugDescription)=\($0.value.debugDescription)"
-        }
-        let words = [
-          "\(member.id) \(member.endpoint) \(member.status) \(member.isResponsive) \(member.flags.rawValue)",
-          "\(member.impairments.rawValue) \(member.isDrained) \(member.metadataVersion)",
-        ]
-        return StableHash.combine(hash, StableHash.hash(of: (words + tags).joined(separator: " ")))
-      })
+  static func version(of hashes: [UInt64], marks: UInt64) -> String {
+    Hexadecimal.digits(hashes.reduce(marks) { StableHash.combine($0, $1) })
+  }
+
+  /// A hash of what callers use of a member.
+  package static func versionHash(of member: Member) -> UInt64 {
+    let tags = member.tags.sorted { $0.key < $1.key }.map { "\($0.key.debugDescription)=\($0.value.debugDescription)" }
+    let words = [
+      "\(member.id) \(member.endpoint) \(member.status) \(member.isResponsive) \(member.flags.rawValue)",
+      "\(member.impairments.rawValue) \(member.isDrained) \(member.metadataVersion)",
+    ]
+    return StableHash.hash(of: (words + tags).joined(separator: " "))
   }
 
   /// One page of the members, sorted by NodeID, or all members when neither size nor token is given. A change of status

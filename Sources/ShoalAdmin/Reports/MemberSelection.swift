@@ -50,4 +50,16 @@ package struct MemberSelection: Sendable {
     return (passed, serving.contains { !$0.isAvailable })
   }
 }
+
+extension MemberSelection: Hashable {
+  package static func == (left: Self, right: Self) -> Bool {
+    left.tags.elementsEqual(right.tags) { $0 == $1 } && left.statuses == right.statuses
+      && left.isAvailable == right.isAvailable && left.isTrusted == right.isTrusted
+  }
+
+  package func hash(into hasher: inout Hasher) {
+    for tag in tags { hasher.combine(tag.value) }
+    hasher.combine(isAvailable)
+  }
+}
 #endif

@@ -4,7 +4,7 @@ package import ShoalCore
 
 /// `GET /v1/pool`: the members with some tags that should get calls.
 package struct PoolReport: Codable, Sendable, Hashable {
-  /// Shortest time between two looks at a pool that a client follows. Each costs a pass over all members.
+  /// Shortest time between two looks at a pool that a client follows, so that changes which come together cost one answer.
   package static let comparisonPause = Duration.milliseconds(100)
 
   /// Sorted by name.
@@ -25,13 +25,17 @@ package struct PoolReport: Codable, Sendable, Hashable {
   /// With `unknownFor`: the names of the members with the tags that are drained or evicted.
   package var withdrawn: [String]?
 
-  package init(_ pool: MemberPool, key: String?, at mesh: Mesh) {
+  /// - Parameter hash: returns what `MembersReport.versionHash(of:)` returns.
+  package init(
+    _ pool: MemberPool, key: String?, at mesh: Mesh, hashing hash: (Member) -> UInt64 = MembersReport.versionHash
+  ) {
     let owners = key.map { pool.owners(of: $0) }
     members = pool.members.map { MemberReport($0, myself: mesh.id) }
     self.owners = owners?.map { MemberReport($0, myself: mesh.id) }
     agent = mesh.id
     (held, doubtful) = (pool.isHeld, pool.isDoubtful)
-    version = MembersReport.version(of: pool.members + (owners ?? []), marks: (held ? 2 : 0) + (doubtful ? 1 : 0))
+    let hashes = (pool.members + (owners ?? [])).map(hash)
+    version = MembersReport.version(of: hashes, marks: (held ? 2 : 0) + (doubtful ? 1 : 0))
   }
 }
 #endif

@@ -15,9 +15,14 @@ struct AdminChannel: ServerChildChannel {
 
     var channel: any Channel { http.channel }
 
-    init(_ http: HTTP1Channel.Value) throws {
+    init(_ http: HTTP1Channel.Value, of listener: HTTPListener.Shared) throws {
       self.http = http
-      do { connection = try ClientConnection(of: http.channel) } catch {
+      do {
+        let connection = try ClientConnection(of: http.channel)
+        try http.channel.pipeline.syncOperations.addHandler(
+          DirectRequestHandler(of: listener), position: .after(connection))
+        self.connection = connection
+      } catch {
         Self.close(http)
         throw error
       }
@@ -33,12 +38,13 @@ struct AdminChannel: ServerChildChannel {
   let http: HTTP1Channel
   let tls: WatchedFiles<AdminTLS.Served>?
   let connections: OpenConnections
+  let listener: HTTPListener.Shared
 
   func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
     channel.eventLoop.makeCompletedFuture {
       if let tls { try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: tls.current.context)) }
     }.flatMap { http.setup(channel: channel, logger: logger) }.flatMapThrowing { http in
-      let value = try Value(http)
+      let value = try Value(http, of: listener)
       connections.add(value.connection, of: channel)
       return value
     }

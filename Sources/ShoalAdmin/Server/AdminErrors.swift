@@ -1,4 +1,5 @@
 #if Tools
+import Foundation
 import HTTPTypes
 import Hummingbird
 import Shoal
@@ -17,9 +18,9 @@ final class AdminErrors: RouterMiddleware {
       return try await next(request, context)
     } catch let error as HTTPError where error.status == .notFound {
       let message = "There is no \(request.method) \(request.uri.path) here, but \(routes.withLock { $0 })."
-      return try Self.answer(AdminFailure(.notFound, message))
+      return Self.answer(AdminFailure(.notFound, message))
     } catch {
-      return try Self.answer(try Self.failure(of: error))
+      return Self.answer(try Self.failure(of: error))
     }
   }
 
@@ -33,13 +34,17 @@ final class AdminErrors: RouterMiddleware {
     }
   }
 
-  static func answer(_ failure: AdminFailure) throws -> Response {
+  static func answer(_ failure: AdminFailure) -> Response { ReadyAnswer(failure).response }
+}
+
+extension ReadyAnswer {
+  init(_ failure: AdminFailure) {
     let report = ErrorReport(
       error: failure.message, notJoined: failure.isNotJoined ? true : nil, mayBeApplied: failure.mayBeApplied)
-    var answer = try AdminRoutes.answer(report, status: status(of: failure.kind))
-    if failure.kind == .unauthenticated { answer.headers[.wwwAuthenticate] = "Bearer" }
-    if failure.kind == .unavailable { answer.headers[.retryAfter] = "1" }
-    return answer
+    // Encoding cannot fail for a text and two flags.
+    self.init(json: (try? ReportCoding.encode(report)) ?? Data(), status: Self.status(of: failure.kind))
+    if failure.kind == .unauthenticated { add("WWW-Authenticate", "Bearer") }
+    if failure.kind == .unavailable { add("Retry-After", "1") }
   }
 
   private static func status(of kind: AdminFailure.Kind) -> HTTPResponse.Status {

@@ -10,17 +10,15 @@ import Synchronization
 /// that are sent.
 enum AdminRoutes {
   static func router(
-    for calls: ClientAPIService, tls: WatchedFiles<AdminTLS.Served>?,
-    guard makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer,
-    budgets: APIConcurrencyLimits,
+    for calls: ClientAPIService, answers: MemberAnswers, gate: RequestGate, tls: WatchedFiles<AdminTLS.Served>?,
     agent: (any AgentControl)?
   ) -> Router<BasicRequestContext> {
     let mesh = calls.mesh
     let router = Router(options: .autoGenerateHeadEndpoints)
     let errors = AdminErrors()
     router.add(middleware: errors)
-    router.add(middleware: RequestGate(makeGuard: makeGuard, budgets: budgets, meters: mesh.meters))
-    MemberListRoute(mesh: mesh).add(to: router)
+    router.add(middleware: gate)
+    MemberListRoute(mesh: mesh, answers: answers).add(to: router)
     router.get("v1/members/:name") { request, context in
       try QueryParameters(of: request)
       try mesh.requireJoined()
@@ -54,7 +52,7 @@ enum AdminRoutes {
     }
     router.get("v1/access") { request, _ in
       try QueryParameters(of: request)
-      return try answer(["role": try makeGuard().role(of: request.headers[.authorization]).rawValue])
+      return try answer(["role": try gate.makeGuard().role(of: request.headers[.authorization]).rawValue])
     }
     router.get("v1/openapi.yaml") { request, _ in
       try QueryParameters(of: request)
@@ -70,8 +68,8 @@ enum AdminRoutes {
     IdentityRoutes(mesh: mesh).add(to: router)
     BackupRoutes(mesh: mesh).add(to: router)
     RecoveryRoutes(mesh: mesh).add(to: router)
-    PickMemberRoute(mesh: mesh).add(to: router)
-    PoolRoute(mesh: mesh).add(to: router)
+    PickMemberRoute(mesh: mesh, members: answers.members).add(to: router)
+    PoolRoute(mesh: mesh, answers: answers).add(to: router)
     PlacementRoutes(calls: calls).add(to: router)
     StoreRoutes(calls: calls).add(to: router)
     LockRoutes(locks: calls.locks).add(to: router)

@@ -1,6 +1,5 @@
 #if Tools
 import Foundation
-import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 public import Logging
@@ -8,7 +7,6 @@ import NIOCore
 import NIOPosix
 public import ServiceLifecycle
 public import Shoal
-import Synchronization
 
 /// Serves the HTTP API of a mesh over HTTP, so that `shoal members`, `shoal why` and the other commands can ask the
 /// process that embeds it.
@@ -64,78 +62,11 @@ public final class AdminServer: Service {
 
   /// The tokens and the certificate of this server. They also hold for gRPC.
   package let access: AdminAccess
-  private let dispatcher: Dispatcher
+  private let dispatcher: RequestDispatcher
   private let api: HTTPListener
   private let monitoring: HTTPListener?
   /// Reads the certificate again when its files change.
   private let watching: Task<Void, Never>
-
-  /// Answers requests about a mesh. Until the mesh has started, the answer is 503.
-  private final class Dispatcher: Sendable {
-    struct Served: Sendable {
-      let makeRouter: @Sendable () -> Router<BasicRequestContext>
-      let calls: ClientAPIService
-      /// The task that sends events to all clients that watch.
-      let telling: Task<Void, Never>
-    }
-
-    private let makeGuard: @Sendable () -> AdminRequestAuthorizer
-    private let tls: WatchedFiles<AdminTLS.Served>?
-    private let served = Mutex<Served?>(nil)
-    /// The routes, which are built for the first request.
-    private let responder = Mutex<RouterResponder<BasicRequestContext>?>(nil)
-    private let budgets: APIConcurrencyLimits
-
-    init(
-      tls: WatchedFiles<AdminTLS.Served>?, logger: Logger, makeGuard: @escaping @Sendable () -> AdminRequestAuthorizer
-    ) {
-      budgets = APIConcurrencyLimits(
-        ordinary: requestLimit, connections: APIConcurrencyLimits.connectionLimit, logger: logger)
-      self.tls = tls
-      self.makeGuard = makeGuard
-    }
-
-    var present: Served? { served.withLock { $0 } }
-
-    func open(for mesh: Mesh, of agent: (any AgentControl)?) {
-      let calls = ClientAPIService(for: mesh)
-      mesh.meters.enable(.httpCall, .httpWait)
-      let makeRouter = { @Sendable [tls, makeGuard, budgets] in
-        AdminRoutes.router(for: calls, tls: tls, guard: makeGuard, budgets: budgets, agent: agent)
-      }
-      served.withLock {
-        $0 = Served(makeRouter: makeRouter, calls: calls, telling: Task { await calls.feed.follow() })
-      }
-      calls.listeners.attach()
-    }
-
-    func respond(to request: Request, context: BasicRequestContext) async throws -> Response {
-      if let present {
-        let routes = responder.withLock { responder in
-          let routes = responder ?? present.makeRouter().buildResponder()
-          responder = routes
-          return routes
-        }
-        return try await routes.respond(to: request, context: context)
-      }
-      // The process counts as alive while it looks for its cluster.
-      if request.uri.path == "/live" { return try AdminRoutes.answer(["status": "ok"]) }
-      return try AdminErrors.answer(.notJoined)
-    }
-
-    /// Answers a request at the address for metrics and probes.
-    func respond(toMonitoring request: Request, context: BasicRequestContext) async throws -> Response {
-      guard [.get, .head].contains(request.method), MonitoringRoutes.paths.contains(request.uri.path) else {
-        let paths = MonitoringRoutes.paths.joined(separator: ", ")
-        return try AdminErrors.answer(AdminFailure(.notFound, "This address serves only GET \(paths)."))
-      }
-      guard request.uri.path == "/metrics", let mesh = present?.calls.mesh else {
-        return try await respond(to: request, context: context)
-      }
-      let metrics = try await RequestGate.aside { [tls] in MonitoringRoutes.metrics(of: mesh, tls: tls) }
-      return request.method == .head ? Response(status: .ok, headers: metrics.headers) : metrics
-    }
-  }
 
   /// Serves the HTTP API of a mesh.
   ///
@@ -192,7 +123,7 @@ public final class AdminServer: Service {
     configuration.address = AdminAddress(
       host: ListeningHost.found(for: configuration.address.host), port: configuration.address.port)
     let access = try AdminAccess(configuration)
-    let dispatcher = Dispatcher(
+    let dispatcher = RequestDispatcher(
       tls: access.tls, logger: configuration.logger, makeGuard: access.makeGuard(at: configuration.address))
     var logger = configuration.logger
     logger.logLevel = max(logger.logLevel, .warning)
@@ -200,8 +131,10 @@ public final class AdminServer: Service {
     let limit = APIConcurrencyLimits.connectionLimit
     let api: HTTPListener
     do {
-      api = try await HTTPListener(at: configuration.address, tls: access.tls, connectionLimit: limit, logger: logger) {
-        [origins = configuration.origins] request, context in
+      api = try await HTTPListener(
+        at: configuration.address, tls: access.tls, connectionLimit: limit, logger: logger,
+        directRoutes: dispatcher.directRoutes
+      ) { [origins = configuration.origins] request, context in
         try await CORSMiddleware.respond(to: request, allowing: origins) {
           try await dispatcher.respond(to: request, context: context)
         }
@@ -215,9 +148,9 @@ public final class AdminServer: Service {
         let address = AdminAddress(host: ListeningHost.found(for: wanted.host), port: wanted.port)
         // Its own limit keeps clients without a token from taking the connections of the HTTP API.
         do {
-          monitoring = try await HTTPListener(at: address, tls: nil, connectionLimit: limit / 4, logger: logger) {
-            try await dispatcher.respond(toMonitoring: $0, context: $1)
-          }
+          monitoring = try await HTTPListener(
+            at: address, tls: nil, connectionLimit: limit / 4, logger: logger, directRoutes: { _ in nil },
+            respond: dispatcher.respond(toMonitoring:context:))
         } catch { throw bindFailure(error, of: "Metrics", at: address, option: "--metrics-address") }
       }
       let file = try access.writeToken(forPort: api.address.port)
@@ -232,7 +165,7 @@ public final class AdminServer: Service {
 
   private init(
     api: HTTPListener, monitoring: HTTPListener?, writtenTokenFile: String?, access: AdminAccess,
-    dispatcher: Dispatcher,
+    dispatcher: RequestDispatcher,
     logger: Logger
   ) {
     (self.api, self.monitoring, self.writtenTokenFile) = (api, monitoring, writtenTokenFile)
@@ -253,6 +186,12 @@ public final class AdminServer: Service {
       return calls
     }
   }
+
+  /// The cached answers about members; nil until the mesh has started.
+  package var memberAnswers: MemberAnswers? { dispatcher.present?.answers }
+
+  /// The number of requests that were answered without the router.
+  package var directAnswerCount: Int { api.directAnswerCount }
 
   /// All routes, as in `GET /v1/members/{name}`; empty until the mesh has started.
   package var routes: [String] { dispatcher.present.map { AdminRoutes.list($0.makeRouter()) } ?? [] }

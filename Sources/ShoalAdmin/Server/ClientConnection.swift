@@ -20,7 +20,11 @@ final class ClientConnection: ChannelDuplexHandler, IdleConnection {
     var isClosed = false
     /// Cancels the work of the request that is being answered.
     var cancel: (@Sendable () -> Void)?
+    var idleTimer: Scheduled<Void>?
   }
+
+  /// Time without a request after which a connection is closed.
+  private static let idleTimeout = TimeAmount.seconds(30)
 
   /// Ends the connection, also within an answer.
   let disconnect: @Sendable () -> Void
@@ -41,6 +45,8 @@ final class ClientConnection: ChannelDuplexHandler, IdleConnection {
   private let wasIdle = Atomic(false)
   /// The bytes of the latest request's body that have arrived, and whether it has ended.
   private let body = Mutex((length: 0, hasEnded: false))
+  /// When the latest part of a request arrived, or the latest answer ended, in nanoseconds of SwiftNIO's clock.
+  private let lastActivity = Atomic(NIODeadline.now().uptimeNanoseconds)
 
   /// Adds a handler to a new connection, behind the HTTP decoder.
   init(of channel: any Channel) throws {
@@ -48,7 +54,21 @@ final class ClientConnection: ChannelDuplexHandler, IdleConnection {
     let pipeline = channel.pipeline.syncOperations
     let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
     try pipeline.addHandler(self, position: .after(decoder))
+    closeAfterIdleTimeout(channel)
+    channel.closeFuture.whenComplete { _ in self.state.withLock { $0.idleTimer.take() }?.cancel() }
   }
+
+  /// Closes the connection once its client has been silent for `idleTimeout`, unless the client waits for an answer.
+  private func closeAfterIdleTimeout(_ channel: any Channel) {
+    let arriving = body.withLock { $0.hasEnded } ? 0 : 1
+    if openRequests.load(ordering: .relaxed) > arriving { noteActivity() }
+    let deadline = NIODeadline.uptimeNanoseconds(lastActivity.load(ordering: .relaxed)) + Self.idleTimeout
+    guard .now() < deadline else { return channel.close(promise: nil) }
+    let timer = channel.eventLoop.scheduleTask(deadline: deadline) { self.closeAfterIdleTimeout(channel) }
+    state.withLock { $0.idleTimer = timer }
+  }
+
+  private func noteActivity() { lastActivity.store(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed) }
 
   /// Runs `body`, and cancels it when the client of the present request closes its connection.
   static func whileOpen<Result: Sendable>(_ body: @escaping @Sendable () async throws -> Result) async throws -> Result
@@ -109,6 +129,7 @@ final class ClientConnection: ChannelDuplexHandler, IdleConnection {
   // MARK: Events of the channel
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    noteActivity()
     switch unwrapInboundIn(data) {
     case .head(let head): return begin(head, in: context)
     case .body(let bytes): body.withLock { $0.length += bytes.readableBytes }
@@ -156,6 +177,7 @@ final class ClientConnection: ChannelDuplexHandler, IdleConnection {
     if case .end = unwrapOutboundIn(data) {
       context.write(data, promise: promise)
       openRequests.subtract(1, ordering: .relaxed)
+      noteActivity()
       return sendContinue(in: context)
     }
     guard isOld.load(ordering: .relaxed), case .head(var head) = unwrapOutboundIn(data),

@@ -9,8 +9,6 @@ import Synchronization
 
 /// One port on which an agent answers HTTP requests.
 final class HTTPListener: Sendable {
-  /// Time without a request after which a connection is closed.
-  private static let idleTimeout = TimeAmount.seconds(30)
   /// Size of all headers of a request together, in bytes. Longer requests are refused.
   private static let headerLimit = 16_384
   /// How long `stop` waits for answers under way before it cuts them off.
@@ -21,14 +19,20 @@ final class HTTPListener: Sendable {
   /// The threads that serve HTTP. They run no member, so a burst of requests delays no probe.
   private static let loops = MultiThreadedEventLoopGroup(numberOfThreads: min(max(1, System.coreCount / 2), 4))
 
-  /// Whether the listener is stopping: it holds answers back until the port is closed.
-  private final class Closing: Sendable {
-    let isSet = Atomic(false)
+  /// What the connections of a listener share.
+  final class Shared: Sendable {
+    /// Whether the listener is stopping: it holds answers back until the port is closed.
+    let isClosing = Atomic(false)
+    let directAnswerCount = Atomic(0)
+    /// Returns the routes for plain requests on an event loop; nil leaves all requests to the router.
+    let directRoutes: @Sendable (any EventLoop) -> DirectRoutes?
+
+    init(directRoutes: @escaping @Sendable (any EventLoop) -> DirectRoutes?) { self.directRoutes = directRoutes }
   }
 
   /// The address, with the port that the system chose if 0 was asked for.
   let address: AdminAddress
-  private let closing: Closing
+  private let shared: Shared
   private let server: Server<AdminChannel>
   private let running: Task<Void, Never>
 
@@ -39,24 +43,25 @@ final class HTTPListener: Sendable {
   /// - Throws: the system's error when the address cannot be bound.
   init(
     at address: AdminAddress, tls: WatchedFiles<AdminTLS.Served>?, connectionLimit: Int, logger: Logger,
+    directRoutes: @escaping @Sendable (any EventLoop) -> DirectRoutes?,
     respond: @escaping @Sendable (Request, BasicRequestContext) async throws -> Response
   ) async throws {
-    let closing = Closing()
+    let shared = Shared(directRoutes: directRoutes)
     let http = HTTP1Channel(
       responder: { request, writer, channel in
         let context = BasicRequestContext(source: ApplicationRequestContextSource(channel: channel, logger: logger))
         let response = try await respond(request, context)
-        if closing.isSet.load(ordering: .relaxed) { try? await channel.parent?.closeFuture.get() }
+        if shared.isClosing.load(ordering: .relaxed) { try? await channel.parent?.closeFuture.get() }
         try await writer.write(response: response.head, body: response.body)
         if response.headers[.connection] == "close" { channel.close(mode: .output, promise: nil) }
       },
       configuration: HTTP1Channel.Configuration(
-        idleTimeout: Self.idleTimeout,
         httpDecoderConfiguration: .init(
           maxHeaderFieldSize: Self.headerLimit, maxHeaderListSize: Self.headerLimit, maxHeaderFieldCount: 100)))
     let (ports, bound) = AsyncThrowingStream<UInt16, any Error>.makeStream()
     let server = Server(
-      childChannelSetup: AdminChannel(http: http, tls: tls, connections: OpenConnections(limit: connectionLimit)),
+      childChannelSetup: AdminChannel(
+        http: http, tls: tls, connections: OpenConnections(limit: connectionLimit), listener: shared),
       configuration: ServerConfiguration(
         address: .hostname(address.host, port: Int(address.port)), backlog: connectionLimit,
         availableConnectionsDelegate: .maximum(connectionLimit, logger: logger)),
@@ -73,8 +78,10 @@ final class HTTPListener: Sendable {
     }
     var iterator = ports.makeAsyncIterator()
     self.address = address.with(port: try await iterator.next() ?? 0)
-    (self.closing, self.server, self.running) = (closing, server, running)
+    (self.shared, self.server, self.running) = (shared, server, running)
   }
+
+  var directAnswerCount: Int { shared.directAnswerCount.load(ordering: .relaxed) }
 
   /// Lets answers under way finish, for 2 s at most, and closes all sockets. Call it in a task that is not cancelled.
   func stop() async {
@@ -92,7 +99,7 @@ final class HTTPListener: Sendable {
   }
 
   /// Makes all answers wait until `stop` has closed the port.
-  func holdAnswers() { closing.isSet.store(true, ordering: .relaxed) }
+  func holdAnswers() { shared.isClosing.store(true, ordering: .relaxed) }
 
   /// Waits in short steps, so that a stall of this machine does not use up the clients' time.
   private static func waitForClients(_ time: Duration) async {

@@ -5,8 +5,9 @@ import Shoal
 /// Lists the members, with filters, in pages, or after the next change.
 struct MemberListRoute: Sendable {
   let mesh: Mesh
+  let answers: MemberAnswers
 
-  /// Shortest time between two comparisons of a long poll. Each costs a pass over all members.
+  /// Shortest time between two comparisons of a long poll, so that changes which come together cost one answer.
   private static let comparisonPause = Duration.milliseconds(100)
 
   func add(to router: Router<BasicRequestContext>) {
@@ -22,26 +23,31 @@ struct MemberListRoute: Sendable {
         guard wait ?? .zero == .zero, query.text("after") == nil else {
           throw AdminFailure(.invalid, "A page cannot wait for a change; leave out pageSize and pageToken.")
         }
-        return try AdminRoutes.answer(try MembersReport(mesh, selecting: selection, pageSize: size, after: token))
+        let page = try MembersReport(mesh, selecting: selection, pageSize: size, after: token)
+        return ReadyAnswer(json: try answers.json(of: page)).response
       }
-      var report = MembersReport(mesh, selecting: selection)
-      let isKnown =
-        HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(report.version ?? "", weakly: true) ?? false
-      let known = query.text("after") ?? (isKnown ? report.version : nil)
-      if let wait, known == report.version {
+      var answer = try answers.answer(to: .list(selection))
+      let isKnown = HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(answer.version, weakly: true) ?? false
+      let known = query.text("after") ?? (isKnown ? answer.version : nil)
+      if let wait, known == answer.version {
         try await ClientConnection.whileOpen {
           await mesh.clock.limit(to: wait) {
             await mesh.waitForMembers(pause: Self.comparisonPause) {
-              MembersReport(mesh, selecting: selection).version != known
+              (try? answers.answer(to: .list(selection)).version) != known
             }
           }
         }
-        report = MembersReport(mesh, selecting: selection)
+        answer = try answers.answer(to: .list(selection))
       }
-      var response = report.version == known ? Response(status: .notModified) : try AdminRoutes.answer(report)
-      response.headers[.eTag] = "W/\"\(report.version ?? "")\""
-      return response
+      return answer.http(forClientWith: known).response
     }
+  }
+
+  /// Returns the answer to a request for a whole list that does not wait, if the answer is cached.
+  func cachedAnswer(to request: PlainRequest) throws -> ReadyAnswer? {
+    let query = try QueryParameters(of: request, flags: ["available", "trusted"], lists: ["tag", "status"])
+    try mesh.requireJoined()
+    return answers.cachedAnswer(to: .list(try Self.selection(in: query)))?.http
   }
 
   private static func selection(in query: QueryParameters) throws -> MemberSelection {

@@ -2,6 +2,17 @@
 import Foundation
 import Hummingbird
 
+/// A request with a path and a query, both still percent-encoded.
+protocol QuerySource {
+  var path: String { get }
+  var query: Substring { get }
+}
+
+extension Request: QuerySource {
+  var path: String { uri.path }
+  var query: Substring { (uri.query ?? "")[...] }
+}
+
 /// The query parameters of a request. Unknown ones are refused, so that a misspelt one is never ignored.
 struct QueryParameters {
   private let parameters: [(name: String, value: String)]
@@ -14,17 +25,17 @@ struct QueryParameters {
   ///   - lists: parameters that hold a text, any number of times.
   /// - Throws: `AdminFailure` with status 400, naming the parameter.
   @discardableResult
-  init(of request: Request, flags: [String] = [], texts: [String] = [], lists: [String] = []) throws {
-    parameters = try (request.uri.query ?? "").split(separator: "&").map { pair in
-      let parts = try pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(Self.decoded)
-      return (parts[0], parts.count > 1 ? parts[1] : "")
+  init(of request: some QuerySource, flags: [String] = [], texts: [String] = [], lists: [String] = []) throws {
+    parameters = try Array(request.query.utf8).split(separator: UInt8(ascii: "&")).map { pair in
+      let name = pair.prefix { $0 != UInt8(ascii: "=") }
+      return (try Self.decoded(name), try Self.decoded(pair.dropFirst(name.count + 1)))
     }
     for (name, value) in parameters {
-      guard (flags + texts + lists).contains(name) else {
+      guard lists.contains(name) || flags.contains(name) || texts.contains(name) else {
         let known = flags + texts + lists
         let taken = known.isEmpty ? "no parameters" : known.joined(separator: " and ")
         throw AdminFailure(
-          .invalid, "\(name.debugDescription) is not a parameter of \(request.uri.path), which takes \(taken).")
+          .invalid, "\(name.debugDescription) is not a parameter of \(request.path), which takes \(taken).")
       }
       guard !lists.contains(name) else { continue }
       guard !flags.contains(name) || value == "true" || value == "false" else {
@@ -37,16 +48,18 @@ struct QueryParameters {
   }
 
   /// Decodes percent-encoding, and `+`, which forms write for a space.
-  private static func decoded(_ text: Substring) throws -> String {
+  private static func decoded(_ bytes: ArraySlice<UInt8>) throws -> String {
+    let text = String(decoding: bytes, as: UTF8.self)
+    guard bytes.contains(UInt8(ascii: "+")) || bytes.contains(UInt8(ascii: "%")) else { return text }
     guard let decoded = text.replacing("+", with: " ").percentDecoded else {
-      throw AdminFailure(.invalid, "\(String(text).debugDescription) is not text: its percent-encoding is broken.")
+      throw AdminFailure(.invalid, "\(text.debugDescription) is not text: its percent-encoding is broken.")
     }
     return decoded
   }
 
   func flag(_ name: String) -> Bool { parameters.contains { $0.name == name && $0.value == "true" } }
 
-  func text(_ name: String) -> String? { list(name).first }
+  func text(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
 
   /// A number of seconds; nil when the parameter is missing.
   ///
@@ -78,7 +91,8 @@ struct QueryParameters {
   func pairs(_ name: String) throws -> [(key: String, value: String)] {
     try list(name).map { pair in
       // Refuses texts that were not UTF-8, whose bytes arrive as U+FFFD.
-      guard let equals = pair.firstIndex(of: "="), equals != pair.startIndex, !pair.contains("\u{FFFD}") else {
+      guard let equals = pair.firstIndex(of: "="), equals != pair.startIndex, !pair.unicodeScalars.contains("\u{FFFD}")
+      else {
         throw AdminFailure(.invalid, "\(pair.debugDescription) is not a tag; write \(name)=KEY=VALUE.")
       }
       return (String(pair[..<equals]), String(pair[pair.index(after: equals)...]))

@@ -13,7 +13,7 @@ struct RequestGate: RouterMiddleware {
 
   private static let forwardedHost = HTTPField.Name("X-Forwarded-Host")!
   /// Longest body of a request or an answer that a connection buffers without holding a place, in bytes.
-  private static let bufferedBytes = 65_536
+  static let bufferedBytes = 65_536
 
   func handle(
     _ request: Request, context: BasicRequestContext,
@@ -25,11 +25,7 @@ struct RequestGate: RouterMiddleware {
     let names = request.uri.query?.split(separator: "&").map { String($0.prefix { $0 != "=" }) } ?? []
     let operation = ClientOperation(method: request.method.rawValue, route: route, parameters: names)
     let start = meters.now
-    func count(status: Int) {
-      meters.note(
-        operation.waits ? .httpWait : .httpCall, since: start,
-        failure: status < 400 ? nil : status < 500 ? .client : .server)
-    }
+    func count(status: Int) { self.count(operation, since: start, status: status) }
     let response: Response
     do { response = try await admit(request, to: route, as: operation, context: context, next: next) } catch {
       guard let failure = try? AdminErrors.failure(of: error) else {
@@ -37,10 +33,37 @@ struct RequestGate: RouterMiddleware {
         if !(error is CancellationError) { count(status: (error as? HTTPError)?.status.code ?? 500) }
         throw error
       }
-      response = try AdminErrors.answer(failure)
+      response = AdminErrors.answer(failure)
     }
     count(status: response.status.code)
     return response
+  }
+
+  /// A request that `admitAtOnce` has admitted. Its place in the budget becomes free when the ticket is released.
+  struct Ticket {
+    fileprivate let operation: ClientOperation
+    fileprivate let start: Instant
+    fileprivate let place: ConcurrencyLimiter.Place?
+  }
+
+  /// Admits a request that is allowed and need not wait for a place. Returns nil for any other request.
+  func admitAtOnce(_ request: PlainRequest) -> Ticket? {
+    let (operation, start) = (request.operation, meters.now)
+    let facts = AdminRequestAuthorizer.Request(
+      role: operation.rule.role, subject: request.subject, host: request.host, authorization: request.authorization)
+    guard makeGuard().refusal(for: facts) == nil else { return nil }
+    guard let budget = operation.rule.budget else { return Ticket(operation: operation, start: start, place: nil) }
+    return budgets.freePlace(in: budget).map { Ticket(operation: operation, start: start, place: $0) }
+  }
+
+  func count(_ ticket: Ticket, answeredBy answer: ReadyAnswer) {
+    count(ticket.operation, since: ticket.start, status: answer.status.code)
+  }
+
+  private func count(_ operation: ClientOperation, since start: Instant, status: Int) {
+    meters.note(
+      operation.waits ? .httpWait : .httpCall, since: start,
+      failure: status < 400 ? nil : status < 500 ? .client : .server)
   }
 
   private func admit(
@@ -66,7 +89,7 @@ struct RequestGate: RouterMiddleware {
       }
     } catch let error as AdminFailure {
       // Refused clients give their connections back, so that these are free for renewals and for operators.
-      var refusal = try AdminErrors.answer(error)
+      var refusal = AdminErrors.answer(error)
       refusal.headers[.connection] = "close"
       return refusal
     }

@@ -42,42 +42,23 @@ struct StoreRoutes: Sendable {
     }
     let path: RouterPath = "v1/stores/:store/entries/**"
     router.get(path) { request, context in
-      let parameters = try QueryParameters(of: request, texts: ["from", "confirmation"])
-      let text = parameters.text("from") ?? "owner"
-      guard let source = ByteStore.ReadSource(rawValue: text) else {
-        throw AdminFailure(.invalid, "from is \(text.debugDescription), but must be owner or nearest.")
-      }
-      let confirmation = try parameters.confirmation
-      guard confirmation == .all || confirmation == .majority && source == .owner else {
-        throw AdminFailure(
-          .invalid, "A read cannot have confirmation=owner, or a majority with from=nearest; leave it out.")
-      }
-      let (store, key) = try place(of: request, in: context, confirmedBy: confirmation)
-      guard let entry = try await carryOut({ () throws(StoreError) in try await store.get(key, from: source) }) else {
-        throw AdminFailure(.notFound, "\(store.name) has no entry \"\(key)\".")
-      }
-      var headers: HTTPFields = [.contentType: "application/octet-stream", .cacheControl: "no-store"]
-      headers[.eTag] = "\"\(entry.version)\""
-      if HTTPETagCondition(request.headers[.ifNoneMatch])?.contains(entry.version, weakly: true) == true {
-        return Response(status: .notModified, headers: headers)
-      }
-      if let timeLeft = entry.timeLeft { headers[Self.timeLeft] = "\(timeLeft / .seconds(1))" }
-      return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: ByteBuffer(bytes: entry.value)))
+      let read = try EntryRead(request)
+      let (store, key) = try place(of: request, in: context, confirmedBy: read.confirmation)
+      let entry = try await carryOut { () throws(StoreError) in try await store.get(key, from: read.source) }
+      let known = HTTPETagCondition(request.headers[.ifNoneMatch])
+      return EntryRead.answer(with: entry, under: key, in: store.name, unless: known).response
     }
     router.put(path) { request, context in
-      let parameters = try QueryParameters(of: request, texts: ["ttl", "confirmation"])
-      let life = try parameters.text("ttl").map {
-        try ClientAPIService.life(Double($0), "ttl", shown: $0.debugDescription)
-      }
-      let (store, key) = try place(of: request, in: context, confirmedBy: parameters.confirmation)
+      let write = try EntryWrite(request)
+      let (store, key) = try place(of: request, in: context, confirmedBy: write.confirmation)
       guard let value = try? await request.body.collect(upTo: ByteStore.valueLimit) else {
         throw AdminFailure(
           .tooLong, "The value for \(key) is longer than \(ByteStore.valueLimit) bytes.", mayBeApplied: false)
       }
       let version = try await change(key, in: store, by: request) { condition throws(StoreError) in
-        try await store.set(key, Array(value.readableBytesView), expiresAfter: life, if: condition)
+        try await store.set(key, Array(value.readableBytesView), expiresAfter: write.life, if: condition)
       }
-      return Response(status: .noContent, headers: [.eTag: "\"\(version)\""])
+      return EntryWrite.answer(version: version).response
     }
     router.delete(path) { request, context in
       let parameters = try QueryParameters(of: request, texts: ["confirmation"])
@@ -88,9 +69,6 @@ struct StoreRoutes: Sendable {
       return Response(status: .noContent)
     }
   }
-
-  /// The header that says how long an entry still stays, in seconds.
-  private static let timeLeft = HTTPField.Name("Shoal-Time-Left")!
 
   private func place(
     of request: Request, in context: BasicRequestContext, confirmedBy members: WriteAckLevelName = .all

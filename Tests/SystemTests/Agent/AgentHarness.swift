@@ -19,13 +19,14 @@ struct AgentHarness {
 
   static func mesh(
     named name: String = "a", seeds: [Endpoint] = [], placement: PlacementConfiguration? = nil,
-    tracer: (any Tracer)? = nil
+    voters: Int? = nil, tracer: (any Tracer)? = nil
   ) async throws -> Mesh {
     var configuration = MeshConfiguration(
       name: name, key: nil, bind: "127.0.0.1:0", seeds: seeds.map(\.description))
     configuration.insecure = true
     configuration.tags = ["zone": "eu1"]
     configuration.placement = placement
+    if let voters { configuration.coordination.quorum = .expectedSize(voters) }
     configuration.tracer = tracer
     configuration.logger = silent
     configuration.allowPlayedFaults()
