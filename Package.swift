@@ -214,7 +214,9 @@ package.targets += [
   library("PlayedFaults", ["Shoal", "ShoalCore"], nioCore, in: "bench/Support"),
   program(
     "CallWorkload", ["AllocationCounter", "Shoal", "SlowClock"], nio, logging, path: "bench/Support/CallWorkload"),
-  program("EmptyServer", products("Hummingbird", of: "hummingbird", when: tools), path: "bench/Support/EmptyServer"),
+  program(
+    "EmptyServer", products("Hummingbird", of: "hummingbird", when: tools), nio, http, path: "bench/Support/EmptyServer"
+  ),
   library("Programs", in: "bench/Support"),
 ]
 

@@ -36,8 +36,7 @@ package struct ShoalBench: ParsableCommand {
           CRDTCommand.self,
           BuildCommand.self, MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self,
           PlacementCommand.self, StoreCommand.self, APICommand.self, ActorCommand.self, AgentsCommand.self,
-          SimCommand.self,
-          CampaignCommand.self,
+          PollsCommand.self, ConsulCommand.self, SimCommand.self, CampaignCommand.self,
         ]),
     ])
 

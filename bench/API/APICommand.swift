@@ -11,7 +11,7 @@ struct APICommand: ParsableCommand {
     discussion: """
       Runs three agents with three replicas on this machine, and calls one of them. HTTP is driven by wrk, and gRPC by \
       a Go client on one connection; make rivals installs both. Values have 100 B. An empty route of Hummingbird, the \
-      agent's web framework, shows the cost of HTTP itself.
+      agent's web framework, and a bare handler of SwiftNIO show the cost of HTTP itself.
 
       Example: shoal-bench api --beside grpc --beside etcd
       """)
@@ -50,9 +50,9 @@ struct APICommand: ParsableCommand {
       let measurement = try StoreCommand.inFolder { [seconds, beside] folder in
         var measurement = APIMeasurement(seconds: seconds, hasGRPC: beside.contains(.grpc), folder: folder)
         try await measurement.measureShoal(onDisk: false)
+        try await measurement.measureEmptyServers()
         if beside.contains(.disk) { try await measurement.measureShoal(onDisk: true) }
         if beside.contains(.etcd) { try await measurement.measureEtcd() }
-        try await measurement.measureEmptyRoute()
         return measurement
       }
       samples.append(measurement.samples)

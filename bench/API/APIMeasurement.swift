@@ -77,14 +77,25 @@ struct APIMeasurement: Sendable {
     }
   }
 
-  mutating func measureEmptyRoute() async throws {
-    let servers = try await Servers.start(1, in: folder.appendingPathComponent("empty")) { _, ports, _ in
-      [BuiltPrograms.path(of: "EmptyServer"), "\(ports[0])"]
+  /// Measures the servers without work, and compares the CPU time of a pick with that of the bare one. Call it right
+  /// after the picks, because the speed of a shared machine drifts.
+  mutating func measureEmptyServers() async throws {
+    try await measureEmptyServer("nio", title: "SwiftNIO", call: "bare handler")
+    try await measureEmptyServer("hummingbird", title: "Hummingbird", call: "empty route")
+    let times = ["shoal_http_picks", "nio_http_empty"].map { samples.figures(of: Metric("\($0)_cpu_time", "s")).p50 }
+    if let pick = times[0], let bare = times[1], bare > 0 {
+      samples.add(Metric("pick_cpu_time_over_nio", "1"), pick / bare)
+    }
+  }
+
+  private mutating func measureEmptyServer(_ name: String, title: String, call: String) async throws {
+    let servers = try await Servers.start(1, in: folder.appendingPathComponent(name)) { _, ports, _ in
+      [BuiltPrograms.path(of: "EmptyServer"), name, "\(ports[0])"]
     }
     defer { servers.stop() }
     try await Servers.until { try await Exchange.connect(to: servers.ports[0]) { $0.httpLength }.close() }
-    system = ("hummingbird", "Hummingbird", servers.programs)
-    try await http("empty", "empty route", HTTPLoad(port: servers.ports[0], method: "GET", requests: [("/", "")]))
+    system = (name, title, servers.programs)
+    try await http("empty", call, HTTPLoad(port: servers.ports[0], token: "x", method: "GET", requests: [("/", "")]))
   }
 
   private mutating func http(_ name: String, _ call: String, _ load: HTTPLoad, clients: Int = 64) async throws {

@@ -23,8 +23,10 @@ final class Exchange: Sendable {
   ///
   /// - Parameter length: returns the length of the first answer in the received bytes; nil while the answer is not
   ///   complete.
-  static func connect(to port: Int, length: @escaping @Sendable ([UInt8]) -> Int?) async throws -> Exchange {
-    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+  static func connect(
+    to port: Int, on loops: MultiThreadedEventLoopGroup = .singleton, length: @escaping @Sendable ([UInt8]) -> Int?
+  ) async throws -> Exchange {
+    let channel = try await ClientBootstrap(group: loops)
       .connectTimeout(.seconds(1))
       .connect(host: "127.0.0.1", port: port).get()
     return try await channel.eventLoop.submit {

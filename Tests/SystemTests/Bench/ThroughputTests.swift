@@ -48,7 +48,7 @@ extension LoadTests {
       }
       let report = try Report(program.output, name: program.errors)
       let calls = ["writes", "owner_writes", "burst", "reads", "owner_reads", "picks"]
-      for name in calls.map({ "shoal_http_\($0)" }) + ["hummingbird_http_empty"] {
+      for name in calls.map({ "shoal_http_\($0)" }) + ["hummingbird_http_empty", "nio_http_empty"] {
         #expect(try #require(report.metrics[name]?.p50) > 0)
         #expect(report.metrics["\(name)_failures"]?.max == 0)
       }
