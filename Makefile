@@ -1,9 +1,10 @@
 # Shoal. `make help` lists the targets.
 
-# There are three builds, and none of them makes another one compile again:
-#   .build/debug    the library without traits, as embedders get it: the demo, and a plain `swift run` or `swift test`
-#   .build/release  everything, optimised, with the trait Tools: the agent, the benchmark and the tests
-#   .build/quick*   one test target and what it needs, compiled file by file
+# There are four builds, and none of them makes another one compile again:
+#   .build/debug        the library without traits, as embedders get it: the demo, and a plain `swift run` or `swift test`
+#   .build/release      everything, optimised, with the trait Tools: the agent, the benchmark and the tests
+#   .build/instrument   shoal-bench with the trait Bench: only the commands that need no more than the simulator
+#   .build/quick*       one test target and what it needs, compiled file by file
 # Without the variable, Swift orders the traits at random, and would compile all modules again when their order changes.
 SWIFT := env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_ALL_TESTS=1 swift
 # DEBUG_INFO=dwarf adds line numbers for debuggers and profilers, and makes the build slower.
@@ -64,7 +65,7 @@ RUN_STEPS = exec env TEST="$(TEST)" SERIAL=$(SERIAL) LOAD='$(LOAD)' LAST_RELEASE
 	HISTORIES=$(HISTORIES) FIRST=$(GIVEN_FIRST) .ci/cached .ci/run-steps $@ $(STEPS)
 
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-agent agent standalone install install-bench shoal-bench build example quick test test-only test-build last-release field upgrade behaviour
+.PHONY: help demo demo-agent agent standalone install install-bench shoal-bench instrument build example quick test test-only test-build last-release field upgrade behaviour
 .PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories history-search budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-demo-build nightly package docs clean
 
@@ -112,6 +113,12 @@ endif
 shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what is missing.
 	@scripts/install
 	$(BUILD) --product shoal-bench
+
+instrument: ## Build only the simulated scenarios of the benchmark, .build/instrument/release/shoal-bench. Installs what is missing.
+	@scripts/install
+	@mkdir -p .build/instrument
+	env SWIFT_DETERMINISTIC_HASHING=1 swift build $(NATIVE) -c release --traits Bench -debug-info-format $(DEBUG_INFO) \
+		--scratch-path "$$(cd .build/instrument && pwd -P)" --product shoal-bench
 
 build: ## Build everything. Installs what is missing.
 	@scripts/install
@@ -230,9 +237,13 @@ planted-bugs: ## Check that the tests find each bug of Tests/Support/PlantedBugs
 baseline: test-build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests
 
-bench: shoal-bench ## Run a benchmark tour of a few minutes, or your own command: make bench ARGS="detect --nodes 50 --loss 0.1"
+# The small build serves a command of bench/Instrument, unless it asks for real members or an agent's file.
+IS_SIMULATED = $(and $(shell grep -rlF -- 'commandName: "$(firstword $(subst ',,$(ARGS)))"' bench/Instrument),$(if $(findstring loopback,$(ARGS))$(findstring --config,$(ARGS)),,yes))
+
+bench: ## Run a benchmark tour of a few minutes, or your own command: make bench ARGS="detect --nodes 50 --loss 0.1"
+	@$(MAKE) --no-print-directory $(if $(IS_SIMULATED),instrument,shoal-bench)
 	$(if $(filter tour message results,$(or $(ARGS),tour)),$(BUILD) --product shoal-bench-tls)
-	.build/release/shoal-bench $(or $(ARGS),tour)
+	.build/$(if $(IS_SIMULATED),instrument/)release/shoal-bench $(or $(ARGS),tour)
 
 .build/rivals/workload-0.5.0: bench/Support/CallWorkload/CallWorkload.swift
 	@scripts/install

@@ -19,6 +19,7 @@ let testSettings = settings + [.unsafeFlags(["-Onone", "-no-emit-module-separate
 
 /// Packages that only the tools need are fetched and built for the tools alone. A program that embeds the library does without them.
 let tools = TargetDependencyCondition.when(traits: ["Tools"])
+let bench = TargetDependencyCondition.when(traits: ["Bench"])
 let configuration = TargetDependencyCondition.when(traits: ["Configuration"])
 
 /// Returns products of another package.
@@ -26,6 +27,11 @@ func products(_ names: String..., of package: String, when condition: TargetDepe
   .Dependency]
 {
   names.map { .product(name: $0, package: package, condition: condition) }
+}
+
+/// Returns modules of this package that only a trait needs.
+func modules(_ names: String..., when condition: TargetDependencyCondition?) -> [Target.Dependency] {
+  names.map { .target(name: $0, condition: condition) }
 }
 
 let nioCore = products("NIOCore", of: "swift-nio")
@@ -131,7 +137,9 @@ let package = Package(
       name: "Tools",
       description:
         "The agent, its control API and the benchmark, with the packages that only they need. Off by default.",
-      enabledTraits: ["Configuration", "Disk", "GRPC"]),
+      enabledTraits: ["Bench", "Configuration", "Disk", "GRPC"]),
+    .trait(
+      name: "Bench", description: "The commands of shoal-bench that need only the simulator. Off by default."),
     .trait(
       name: "Disk", description: "The setting store-file in ShoalConfiguration, which links SQLite. Off by default."),
     .trait(
@@ -152,8 +160,9 @@ let package = Package(
     .target(name: "ShoalCore", swiftSettings: coreSettings),
     library("ShoalSecurity", ["CSodium", "ShoalCore"]),
     library("ShoalStore", ["ShoalCore"], deque, heap),
+    library("ShoalInput"),
     library(
-      "Shoal", ["CResolver", "ShoalCore", "ShoalSecurity", "ShoalStore"], deque, nio, http, logging, lifecycle, tracing,
+      "Shoal", ["CResolver", "ShoalCore", "ShoalInput", "ShoalSecurity", "ShoalStore"], deque, nio, http, logging, lifecycle, tracing,
       metrics),
     library("ShoalRecipes", ["Shoal"]),
     library(
@@ -163,19 +172,19 @@ let package = Package(
     library("ShoalActors", ["Shoal"], deque, tracing, metrics),
     library("ShoalTesting", ["Shoal", "ShoalCore", "ShoalSecurity", "ShoalStore"], deque, heap, nio, logging),
     library("ShoalCompression", ["CZlib", "Shoal", "ShoalCore"]),
-    library("ShoalDisk", ["CShoalSQLite", "Shoal"]),
+    library("ShoalDisk", ["CShoalSQLite", "Shoal", "ShoalInput"]),
     library(
-      "ShoalOptions", ["Shoal", "ShoalCompression", .target(name: "ShoalDisk", condition: .when(traits: ["Disk"]))],
+      "ShoalOptions", ["Shoal", "ShoalCompression", "ShoalInput"], modules("ShoalDisk", when: .when(traits: ["Disk"])),
       options, logging, products("Yams", of: "Yams", when: tools)),
     library("ShoalConfiguration", ["Shoal", "ShoalOptions"], options, configurationFiles, logging),
     library(
-      "ShoalAdmin", ["Shoal", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], deque, heap,
-      [.target(name: "ShoalIncidents", condition: tools)],
+      "ShoalAdmin", ["Shoal", "ShoalCore", "ShoalInput", "ShoalRecipes", "ShoalSecurity", "ShoalStore"], deque, heap,
+      modules("ShoalIncidents", when: tools),
       products("Hummingbird", "HummingbirdCore", of: "hummingbird", when: tools),
       products("InMemoryTracing", of: "swift-distributed-tracing", when: tools), tls, tracing, nio, http, logging,
       lifecycle, embedded: pageFiles.map { "Page/\($0)" } + ["Server/openapi.yaml"]),
     library(
-      "ShoalGRPC", ["Shoal", "ShoalCore"], ["ShoalAdmin", "ShoalRecipes"].map { .target(name: $0, condition: tools) },
+      "ShoalGRPC", ["Shoal", "ShoalCore"], modules("ShoalAdmin", "ShoalRecipes", when: tools),
       products("SwiftProtobuf", of: "swift-protobuf", when: .when(traits: ["GRPC"])),
       products("GRPCCore", of: "grpc-swift-2", when: tools),
       // Has the core of HTTP/2 that all systems share. The product for Linux would bring a second BoringSSL.
@@ -189,21 +198,24 @@ let package = Package(
     library("ShoalCharts", embedded: ["Page/page.html", "Page/page.css", "Page/page.js"]),
     program(
       "ShoalCLI", ["Shoal", "ShoalAdmin", "ShoalCharts", "ShoalCore", "ShoalGRPC", "ShoalOptions", "ShoalSecurity"],
-      ["CShoalSpawn", "ShoalIncidents"], arguments, logging),
+      ["CShoalSpawn", "ShoalIncidents", "ShoalInput"], arguments, logging),
     example("Hello"),
     example("ShoalDemo", folder: "Demo"),
   ]
 )
 
 // The benchmark. Tests use its supporting modules too.
+let forInstrument: [Target.Dependency] =
+  ["AllocationCounter", "Programs", "ShoalCharts", "ShoalCore", "ShoalIncidents", "ShoalInput", "ShoalSimulator"]
+  + products("ArgumentParser", of: "swift-argument-parser", when: bench)
+let forSuite: [Target.Dependency] =
+  modules("Shoal", "ShoalActors", "ShoalCRDT", "ShoalOptions", "ShoalSecurity", "ShoalStore", when: tools)
+  + modules("EngineWorkload", "PlayedFaults", "ShoalTesting", when: tools)
+  + products("NIOCore", "NIOPosix", of: "swift-nio", when: tools) + products("Logging", of: "swift-log", when: tools)
 package.targets += [
   .executableTarget(
     name: "ShoalBench",
-    dependencies: [
-      "Shoal", "ShoalActors", "ShoalCRDT", "ShoalCharts", "ShoalCore", "ShoalOptions", "ShoalSecurity",
-      "ShoalIncidents", "ShoalSimulator",
-      "ShoalStore", "ShoalTesting", "AllocationCounter", "EngineWorkload", "PlayedFaults", "Programs",
-    ] + nio + logging + arguments,
+    dependencies: forInstrument + forSuite,
     path: "bench", exclude: ["results", "rivals", "Support", "RESULTS.md"], resources: [.embedInCode("goals.json")],
     swiftSettings: settings),
   program(
@@ -261,7 +273,7 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
     tests(
       "ShoalAdminTests", shared,
       ["ShoalAdmin", "ShoalConfiguration", "ShoalDisk", "ShoalOptions", "ShoalRecipes", "ShoalStore", "ShoalTesting"],
-      ["MeshTestSupport", "ShoalIncidents"], configurationFiles, nioCore),
+      ["MeshTestSupport", "ShoalIncidents", "ShoalInput"], configurationFiles, nioCore),
     tests("ShoalBenchTests", shared, ["ShoalBench", "ShoalSimulator"], arguments),
     tests("FieldProgramTests", ["FieldProgram"], path: "Tests/Support/FieldProgramTests"),
     // The tests of the next two targets wait for real sockets and processes.

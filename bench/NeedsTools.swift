@@ -1,7 +1,7 @@
-#if !Tools
+#if !Bench
 import Foundation
 
-/// Stands in for the program in a build without the trait Tools, such as that of a plain `swift test`.
+/// Stands in for the program in a build without traits, such as that of a plain `swift test`.
 @main enum NeedsTools {
   static func main() {
     FileHandle.standardError.write(

@@ -1,7 +1,7 @@
-#if Tools
+#if Bench
 package import ArgumentParser
 import ShoalCore
-import ShoalOptions
+import ShoalInput
 
 /// Measures what Shoal's protocol engine does, how fast, and at what cost.
 @main
@@ -28,22 +28,15 @@ package struct ShoalBench: ParsableCommand {
           Steady.self,
           Metadata.self, Anomaly.self, Rapid.self, ReportCommand.self,
         ]),
-      CommandGroup(
-        name: "Shoal's own benchmark",
-        subcommands: [
-          TourCommand.self, ResultsCommand.self, GoalsCommand.self, AblationCommand.self, CompareCommand.self,
-          ViewsCommand.self, LifeguardCommand.self, BusyCommand.self, DiagnoseCommand.self, IdentitiesCommand.self,
-          CRDTCommand.self,
-          BuildCommand.self, MicroCommand.self, ScaleCommand.self, MessageCommand.self, BudgetCommand.self,
-          PlacementCommand.self, StoreCommand.self, APICommand.self, ActorCommand.self, AgentsCommand.self,
-          PollsCommand.self, ConsulCommand.self, SimCommand.self, CampaignCommand.self,
-        ]),
-    ])
+    ] + suite)
 
   static let scenarios: [any ParsableCommand.Type] = [
     Converge.self, Disseminate.self, Metadata.self, Detect.self, Leave.self, Coordinator.self, Steady.self, Split.self,
     Churn.self, Pause.self, Isolate.self, Tiers.self, Outage.self, Anomaly.self, Rapid.self, RunFile.self,
   ]
+
+  /// The advice for what a build with the trait Bench alone lacks.
+  static let wholeBuildHint = "This build has only the simulator; make shoal-bench builds the whole program."
 
   package init() {}
 
@@ -56,13 +49,14 @@ package struct ShoalBench: ParsableCommand {
     } catch { exit(withError: error) }
   }
 
-  /// Refuses a word that is nearly the name of a command.
+  /// Refuses a word that is no command, if there is better advice than the usage.
   private static func suggestCommand(for word: String?) throws {
     let names = configuration.subcommands.compactMap { $0.configuration.commandName } + ["help"]
-    guard let word, !word.hasPrefix("-"), !names.contains(word),
-      let nearest = SpellingSuggestion.nearest(to: word, among: names)
-    else { return }
-    throw ValidationError("\(word.debugDescription) is no command; did you mean \(nearest)?")
+    guard let word, !word.hasPrefix("-"), !names.contains(word) else { return }
+    if let nearest = SpellingSuggestion.nearest(to: word, among: names) {
+      throw ValidationError("\(word.debugDescription) is no command; did you mean \(nearest)?")
+    }
+    if suite.isEmpty { throw ValidationError("\(word.debugDescription) is no command here. \(wholeBuildHint)") }
   }
 }
 #endif

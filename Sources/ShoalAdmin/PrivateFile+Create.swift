@@ -1,6 +1,7 @@
 #if Tools
 package import Foundation
 package import Shoal
+import ShoalInput
 
 extension PrivateFile {
   /// Creates a new file that only this user can read.

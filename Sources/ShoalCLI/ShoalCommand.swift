@@ -3,6 +3,7 @@ import ArgumentParser
 import Foundation
 import Logging
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 
 /// The program, with its subcommands and its exit status. Most subcommands have a file of their own.

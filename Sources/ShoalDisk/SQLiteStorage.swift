@@ -1,6 +1,7 @@
 import CShoalSQLite
 public import Foundation
 public import Shoal
+import ShoalInput
 import Synchronization
 
 /// Keeps the entries of stores in a SQLite file.

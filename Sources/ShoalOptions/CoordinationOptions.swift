@@ -1,6 +1,7 @@
 #if Configuration
 package import ArgumentParser
 import Shoal
+import ShoalInput
 
 /// How a member takes part in coordination. To change these options, restart one member after the other.
 package struct CoordinationOptions: ParsableArguments {

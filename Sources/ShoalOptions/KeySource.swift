@@ -2,6 +2,7 @@
 import Foundation
 package import Logging
 package import Shoal
+import ShoalInput
 
 /// A place from which a member gets its encryption keys. The first key encrypts. Errors never show the content.
 package enum KeySource {

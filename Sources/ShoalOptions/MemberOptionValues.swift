@@ -1,6 +1,7 @@
 #if Configuration
 import ArgumentParser
 package import Shoal
+import ShoalCore
 
 /// The value of `--role`.
 package enum RoleOption: String, ExpressibleByArgument, CaseIterable {
@@ -68,16 +69,8 @@ package struct CoordinatorPolicyOption: ExpressibleByArgument {
   init(policy: CoordinatorPolicy) { self.policy = policy }
 
   package init?(argument: String) {
-    switch argument.lowercased() {
-    case "oldest": policy = .oldest
-    case "highestid": policy = .highestID
-    case "lowestid": policy = .lowestID
-    default:
-      guard argument.lowercased().hasPrefix("rendezvous="), argument.utf8.count > "rendezvous=".utf8.count else {
-        return nil
-      }
-      policy = .rendezvous(key: String(argument.dropFirst("rendezvous=".count)))
-    }
+    guard let policy = CoordinatorPolicy(parsing: argument) else { return nil }
+    self.policy = policy
   }
 
   package var defaultValueDescription: String { policy.name }

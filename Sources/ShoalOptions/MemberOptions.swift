@@ -1,5 +1,6 @@
 #if Configuration
 package import ArgumentParser
+import ShoalInput
 
 /// The options that an agent and a member in another program have in common.
 package struct MemberOptions: ParsableArguments {

@@ -2,6 +2,7 @@
 import Foundation
 package import Shoal
 import ShoalCore
+import ShoalInput
 
 /// Reads the file that `--metadata-file` names.
 package enum MetadataFile {

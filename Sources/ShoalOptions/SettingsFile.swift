@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
 import Shoal
+import ShoalInput
 import Yams
 
 /// The settings of an agent in a file of YAML or JSON.

@@ -1,3 +1,4 @@
+import ShoalInput
 import ShoalOptions
 import Testing
 

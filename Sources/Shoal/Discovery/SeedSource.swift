@@ -1,6 +1,7 @@
 import CResolver
 package import Foundation
 import NIOPosix
+import ShoalInput
 
 /// The built-in providers that only list addresses.
 package enum SeedSource: SeedProvider {

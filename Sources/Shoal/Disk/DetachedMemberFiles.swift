@@ -1,4 +1,5 @@
 package import Foundation
+import ShoalInput
 
 /// The files of a member that was taken out of its cluster. They are in folders named `FILE+detached-TIME`.
 package struct DetachedMemberFiles {

@@ -1,4 +1,5 @@
 import Foundation
+import ShoalInput
 
 /// The changes of an agent's tags that outlast reloads and restarts. They are kept in a JSON file beside the state file.
 package struct PersistentTags: Sendable {

@@ -1,4 +1,5 @@
 import ShoalCore
+import ShoalInput
 import Synchronization
 
 #if canImport(FoundationEssentials)

@@ -1,3 +1,4 @@
+import ShoalInput
 public import ShoalSecurity
 
 /// The identity of one member or client, and the certificate authorities (CAs) that it trusts.

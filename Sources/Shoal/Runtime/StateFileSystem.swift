@@ -1,5 +1,6 @@
 import Foundation
 package import NIOCore
+import ShoalInput
 
 /// The files in which a member keeps its state over restarts.
 package protocol StateFileSystem: Sendable {

@@ -1,6 +1,7 @@
 import Foundation
 import NIOCore
 import NIOPosix
+import ShoalInput
 
 /// The machine's files, written so that they stay intact in a crash.
 ///

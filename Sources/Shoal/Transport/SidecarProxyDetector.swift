@@ -1,5 +1,6 @@
 import Foundation
 import ShoalCore
+import ShoalInput
 
 /// Finds out whether a proxy on this machine accepts outgoing connections, as in a service mesh. An accepted connection
 /// then does not show that the other machine runs.

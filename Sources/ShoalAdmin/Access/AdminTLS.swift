@@ -3,6 +3,7 @@ import Foundation
 import Logging
 package import NIOSSL
 import Shoal
+import ShoalInput
 
 /// The files for serving an HTTP API over TLS. Changed files are read again, so certificates can be renewed without a
 /// restart.

@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
 import Shoal
+import ShoalInput
 
 /// The secret that a request to the HTTP API must carry if it changes something.
 ///

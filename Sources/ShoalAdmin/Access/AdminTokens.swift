@@ -1,5 +1,6 @@
 #if Tools
 import Shoal
+import ShoalInput
 
 /// The tokens that an HTTP API accepts, each with what it allows.
 package struct AdminTokens: Sendable {

@@ -2,6 +2,7 @@
 import Foundation
 import Logging
 import Shoal
+import ShoalInput
 import Synchronization
 
 /// A value read from files, and read again when they change, so that secrets and certificates are renewed without a

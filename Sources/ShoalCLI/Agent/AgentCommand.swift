@@ -4,6 +4,7 @@ import Foundation
 import Logging
 import Shoal
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 
 struct AgentCommand: AsyncParsableCommand {

@@ -1,5 +1,6 @@
 #if Tools
 import Foundation
+import ShoalInput
 import ShoalOptions
 
 extension AgentOption {

@@ -3,6 +3,7 @@ import ArgumentParser
 import Logging
 import Shoal
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 
 /// The options by which an agent checks the service beside it.

@@ -4,6 +4,7 @@ import Logging
 import Shoal
 import ShoalAdmin
 import ShoalCore
+import ShoalInput
 import ShoalOptions
 
 /// The addresses of some members, kept beside the agent's token. After a restart the agent asks them as well, so that

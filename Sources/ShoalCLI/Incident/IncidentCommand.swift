@@ -6,6 +6,7 @@ import ShoalAdmin
 import ShoalCharts
 import ShoalCore
 import ShoalIncidents
+import ShoalInput
 import ShoalOptions
 
 struct IncidentCommand: AsyncParsableCommand {

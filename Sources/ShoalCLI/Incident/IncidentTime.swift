@@ -1,6 +1,7 @@
 #if Tools
 import ArgumentParser
 import Foundation
+import ShoalInput
 import ShoalOptions
 
 /// The value of `--since` and `--until`: a time ago, a time of day, or a date with a time.

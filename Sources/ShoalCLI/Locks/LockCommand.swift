@@ -2,6 +2,7 @@
 import ArgumentParser
 import Foundation
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 
 struct LockCommand: AsyncParsableCommand {

@@ -1,5 +1,6 @@
 #if Tools
 import Foundation
+import ShoalInput
 import ShoalOptions
 
 /// Shares the controlling terminal between this program's process group and a command's group, as a shell does.

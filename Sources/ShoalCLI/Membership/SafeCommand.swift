@@ -2,6 +2,7 @@
 import ArgumentParser
 import Shoal
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 
 struct SafeCommand: AsyncParsableCommand {

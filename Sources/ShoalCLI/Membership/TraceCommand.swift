@@ -4,6 +4,7 @@ import Foundation
 import Shoal
 import ShoalAdmin
 import ShoalCharts
+import ShoalInput
 import ShoalOptions
 
 struct TraceCommand: AsyncParsableCommand {

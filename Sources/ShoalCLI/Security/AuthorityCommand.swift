@@ -3,6 +3,7 @@ import ArgumentParser
 import Foundation
 import Shoal
 import ShoalAdmin
+import ShoalInput
 import ShoalOptions
 import ShoalSecurity
 

@@ -1,5 +1,6 @@
 #if Tools
 import Foundation
+import ShoalInput
 import ShoalOptions
 
 /// How a command under a lock has ended.

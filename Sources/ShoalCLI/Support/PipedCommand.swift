@@ -1,6 +1,7 @@
 #if Tools
 import Foundation
 import Shoal
+import ShoalInput
 import ShoalOptions
 import Synchronization
 

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import AllocationCounter
 import Foundation
 
@@ -17,6 +17,9 @@ struct Machine {
 
   /// Largest share of the CPU time that other programs may take. Beyond it, measured times say little.
   static let busyShare = 0.2
+  /// Largest share of probe periods in which members may stall because the machine is busy. In each period, a member
+  /// probes (checks) one other member. Beyond this share, a run is not valid.
+  static let guardedLimit = 0.05
 
   /// What was used since `earlier`. Only `resident` keeps its present value.
   func since(_ earlier: Machine) -> Machine {

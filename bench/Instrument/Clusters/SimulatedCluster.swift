@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator

@@ -1,8 +1,8 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import Foundation
 import ShoalCore
-import ShoalOptions
+import ShoalInput
 
 /// The value of `--set`: one setting of the protocol under its name in `MeshConfiguration`, as in `gossip.fanout=5`.
 package struct ProtocolSetting: Sendable {
@@ -143,10 +143,10 @@ extension Bool: SettingValue {
 
 extension CoordinatorPolicy: SettingValue {
   fileprivate static func read(_ text: String) throws -> Self {
-    guard let option = CoordinatorPolicyOption(argument: text) else {
+    guard let policy = CoordinatorPolicy(parsing: text) else {
       throw ValidationError("write oldest, highestID, lowestID or rendezvous=KEY")
     }
-    return option.policy
+    return policy
   }
 }
 

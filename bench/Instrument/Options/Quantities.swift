@@ -1,7 +1,7 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import ShoalCharts
-import ShoalOptions
+import ShoalInput
 
 /// Reads numbers with units from a command line.
 enum Quantity {

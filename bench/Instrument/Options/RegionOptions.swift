@@ -1,9 +1,9 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import Foundation
-import Shoal
 import ShoalCharts
 import ShoalCore
+import ShoalInput
 
 /// The options that spread a simulated cluster over regions and zones.
 struct RegionOptions: ParsableArguments, Sendable {

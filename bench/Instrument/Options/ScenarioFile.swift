@@ -1,8 +1,8 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import Foundation
-import Shoal
 import ShoalIncidents
+import ShoalInput
 import Synchronization
 
 /// The file of `shoal-bench run`: members, network and settings, and faults with their times.

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ArgumentParser
 
 /// A line of a scenario's file that begins with `at`: a fault with its time.

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ShoalCharts
 
 /// Reports of one scenario side by side: the median, the worst run, and whether a difference is noise.

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 /// Whether the runs of two experiments differ by more than chance, by the rank test of Mann and Whitney (1947).
 package enum Difference: String, Sendable {
   /// All runs have equal values.

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ShoalCharts
 
 /// The figures of a metric over all its samples. An awaited event that did not happen counts as

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 /// A figure that commands measure, by the name that tables, JSON and `--expect` use.
 package struct Metric: Sendable, Hashable {
   package let name: String

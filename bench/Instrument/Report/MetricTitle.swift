@@ -1,15 +1,9 @@
-#if Tools
+#if Bench
 /// What the names of metrics mean, for people. JSON and `--expect` use the names.
 enum MetricTitle {
   /// The title of a metric, or its name where there is none.
   static func of(_ name: String) -> String {
-    if let title = titles[name] { return title }
-    if let match = name.wholeMatch(of: /(.+)_over_(\w+)/) {
-      return "\(of(String(match.1))), as a multiple of \(rival(String(match.2)))"
-    }
-    guard let match = name.wholeMatch(of: /([a-z]+)_(.+)/) else { return name }
-    if let scenario = scenarios[String(match.1)], let title = titles[String(match.2)] { return "\(scenario): \(title)" }
-    return ofMessages(name) ?? ofMicro(name) ?? name
+    titles[name] ?? ofSuite(name) ?? name
   }
 
   /// The name of a program that Shoal is compared with.
@@ -18,7 +12,7 @@ enum MetricTitle {
   /// The name of a figure, such as `p50`, in prose.
   static func figure(_ name: String) -> String { name == "p50" ? "median" : name }
 
-  private static let titles: [String: String] = Dictionary(
+  static let titles: [String: String] = Dictionary(
     uniqueKeysWithValues: [
       (Metric.firstSuspect, "time to the first suspicion"),
       (.firstDead, "time until the first member declares it dead"),
@@ -61,56 +55,7 @@ enum MetricTitle {
       (.allocationsPerNodeSecond, "allocations per member"),
       (.guardedShare, "share of probe periods with late timers"),
       (.othersCPUShare, "CPU share of other programs"),
-    ].map { ($0.0.name, $0.1) } + ScaleCommand.figures.map { ($0.metric.name, $0.title) } + [
-      ("stalled_sender_bytes", "memory at the sender while a receiver stalls"),
-      ("stalled_receiver_bytes", "memory at a stalled receiver"),
-      ("plain_call", "call of a plain Swift actor"),
-      ("local_call", "local call"),
-      ("added", "local call: time beyond a plain actor's"),
-      ("request", "plain request of 100 bytes"),
-      ("remote_call", "remote call with 100 bytes"),
-      ("remote_call_per_request", "remote call, as a multiple of a plain request"),
-      ("actor_bytes", "memory per idle actor"),
-      ("wake", "first call to a stopped actor"),
-      ("longest_call_in_leave", "longest call while the member of the actor leaves"),
-    ])
+    ].map { ($0.0.name, $0.1) })
 
-  /// The scenarios of `compare`, with which its metrics begin.
-  private static let scenarios = [
-    "converge": "join", "steady": "idle", "mute": "silent crash", "killed": "killed process",
-    "leave": "graceful leave", "disseminate": "one update", "isolate": "ten members cut off for 1 to 10 s",
-    "busy": "50 updates a second",
-    "shortmute": "both with Shoal's timeout, silent crash",
-    "shortisolate": "both with Shoal's timeout, ten members cut off for 1 to 10 s",
-    "longmute": "both with memberlist's timeout, silent crash",
-    "longisolate": "both with memberlist's timeout, ten members cut off for 1 to 10 s",
-  ]
-
-  private static func ofMessages(_ name: String) -> String? {
-    guard let match = name.wholeMatch(of: /(\w+)_(\d+)/) else { return nil }
-    return [
-      "messages_per_second": "throughput of \(match.2)-byte messages",
-      "cpu_seconds_per_message": "CPU time per \(match.2)-byte message",
-      "task_request_p50": "median request latency, \(match.2) in flight",
-      "request_p50": "median request latency with a synchronous handler, \(match.2) in flight",
-      "request_p99": "p99 request latency with a synchronous handler, \(match.2) in flight",
-      "broadcast": "time of an acknowledged broadcast to \(match.2) members",
-    ][match.1]
-  }
-
-  private static func ofMicro(_ name: String) -> String? {
-    guard let match = name.wholeMatch(of: /(\w+)_(time|allocations|instructions)/) else { return nil }
-    let size = match.1.wholeMatch(of: /engine_step_(\d+)/)?.1
-    let operation = size.map { "one protocol step among \($0) members" } ?? operations[String(match.1)]
-    return operation.map { "\($0): \(match.2)" }
-  }
-
-  private static let operations = [
-    "decode_news": "decode a packet of updates", "encode_news": "encode a packet of updates",
-    "decode_ping": "decode a ping", "encode_ping": "encode a ping",
-    "pick_100": "pick among 100 members", "pick_100000": "pick among 100,000 members",
-    "pick_in_churn": "pick among 100,000 members, with a change after each 1,000 picks",
-    "seal": "encrypt a datagram", "open": "decrypt a datagram", "reject_forgery": "reject a forged datagram",
-  ]
 }
 #endif

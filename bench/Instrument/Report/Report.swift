@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 package import Foundation
 import ShoalCharts
 import ShoalCore
@@ -174,7 +174,7 @@ package struct Report: Codable, Sendable {
     if let remark = remarks.first { return remark }
     // A mass join is expected to keep the machine busy, and its time is published all the same.
     guard scenario != Converge.name, let share = metrics[Metric.guardedShare.name]?.max,
-      share > RealCluster.guardedLimit
+      share > Machine.guardedLimit
     else { return nil }
     return "The machine was overloaded: timers were late in \(Int((share * 100).rounded(.up))) % of the probe periods."
   }

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import Foundation
 import ShoalCharts
@@ -100,6 +100,12 @@ extension BenchScenario {
   /// Number of runs. Real runs take real time, so there are at most three unless a number is asked for.
   var runs: Int { options.runs ?? (isSimulated ? Self.defaultRuns : min(3, Self.defaultRuns)) }
 
+  /// Approximate memory of one run, in bytes.
+  var neededMemory: UInt64 {
+    let count = UInt64(nodes)
+    return isSimulated ? SimulatedCluster.memory(nodes: nodes) : count * (100_000 + count * 240)
+  }
+
   /// The metrics that are measured on the chosen transport.
   var metrics: [Metric] {
     Self.metrics + (isSimulated ? [] : Metric.ofRealNodes)
@@ -114,7 +120,7 @@ extension BenchScenario {
       throw ValidationError("\(Self.name) runs only in the simulator: leave out --transport loopback")
     }
     let memory = ProcessInfo.processInfo.physicalMemory
-    let needed = isSimulated ? SimulatedCluster.memory(nodes: nodes) : RealCluster.memory(nodes: nodes)
+    let needed = neededMemory
     guard needed <= memory else {
       throw ValidationError(
         "--nodes \(nodes) takes about \(ChartTextFormatter.figure(Double(needed), unit: "B")) of memory, and there is "

@@ -1,7 +1,7 @@
-#if Tools
+#if Bench
 import Foundation
 package import Programs
-import ShoalOptions
+import ShoalInput
 import Synchronization
 
 /// The programs that the benchmark has started. A signal that ends the benchmark ends them, too. They have process

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import Dispatch
 import Foundation
@@ -107,28 +107,10 @@ package struct Experiment: Sendable {
       figures: scenario.metrics.filter { samples.has($0) || !(scenario is RunFile) }.map {
         ($0, samples.figures(of: $0))
       },
-      isValid: guarded ?? 0 <= RealCluster.guardedLimit,
+      isValid: guarded ?? 0 <= Machine.guardedLimit,
       samplesByRun: runs)
     report.phases = runs.phases.first.flatMap { $0.phases.isEmpty ? nil : $0.phases }
     return Outcome(experiment: self, report: report, runs: runs, slowest: slowest)
-  }
-
-  private func playReal(_ plan: ClusterPlan, _ progress: Progress) throws -> [Samples] {
-    try (0..<scenario.runs).map { run in
-      progress.advance(run: run, to: 0)
-      let cluster = try RealCluster(plan, seed: scenario.options.seed &+ UInt64(run))
-      defer { cluster.end() }
-      if let length = scenario.question.length {
-        // Forming the cluster takes twenty probe periods.
-        let expected = plan.configuration.detection.probeInterval * 20 + .seconds(length)
-        let began = ContinuousClock.now
-        cluster.onWait = { progress.advance(run: run, to: (ContinuousClock.now - began) / expected) }
-      }
-      var samples = try scenario.measure(in: cluster)
-      samples.append(try cluster.usage(isFirstRun: run == 0))
-      progress.finish(run: run)
-      return samples
-    }
   }
 
   private struct Board {

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ShoalCharts
 
 /// What the runs of one experiment have measured.

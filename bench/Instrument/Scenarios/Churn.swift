@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import ArgumentParser
 import ShoalCharts
 import ShoalSimulator

@@ -1,6 +1,5 @@
-#if Tools
+#if Bench
 import ArgumentParser
-import Shoal
 import ShoalCharts
 import ShoalCore
 import ShoalSimulator
@@ -41,9 +40,7 @@ struct Coordinator: BenchScenario {
   var lease: Double?
 
   /// If a second coordinator appears by mistake, it does so within this time.
-  private static let aftermath = Duration.seconds(5)
-  /// How long real members may take to agree on a coordinator.
-  private static let realLimit = Duration.seconds(180)
+  static let aftermath = Duration.seconds(5)
 
   func checkOptions() throws {
     // With fewer than three voters, no majority is left once one has crashed.
@@ -67,44 +64,10 @@ struct Coordinator: BenchScenario {
   }
 
   func measure(in cluster: any Cluster) throws -> Samples {
-    switch cluster {
-    case let cluster as SimulatedCluster: try simulate(in: cluster)
-    case let cluster as RealCluster: try play(in: cluster)
-    default: throw StepFailure("\(Self.name) does not support this kind of cluster.")
+    guard let cluster = cluster as? SimulatedCluster else {
+      throw StepFailure("\(Self.name) does not support this kind of cluster.")
     }
-  }
-
-  /// Asks the real members every few milliseconds for their coordinator.
-  private func play(in cluster: RealCluster) throws -> Samples {
-    try cluster.form()
-    try background.start(in: cluster)
-    var meshes = Array(cluster.meshes.values)
-    var coordinators: [Mesh] { meshes.filter(\.isCoordinator) }
-    func haveOneCoordinator() -> Bool {
-      let found = coordinators
-      return found.count == 1 && meshes.allSatisfy { $0.coordinator?.coordinator == found[0].id }
-    }
-    guard cluster.wait(limit: Self.realLimit, until: haveOneCoordinator), let victim = coordinators.first else {
-      throw StepFailure("There is no coordinator; --preset classic elects none.")
-    }
-    meshes.removeAll { $0.id == victim.id }
-    try cluster.beginMeasuring()
-    let start = ContinuousClock.now
-    if paused { try cluster.pause(victim.myself.name) } else { try cluster.crash(victim.myself.name, crash) }
-    var (watch, followedAfter) = (ReignWatch(since: .zero), [NodeID: Duration]())
-    var known: Duration?
-    _ = cluster.wait(limit: Self.realLimit) {
-      let now = ContinuousClock.now - start
-      watch.note(coordinators: coordinators.count, at: now)
-      for mesh in meshes
-      where followedAfter[mesh.id] == nil && mesh.coordinator.map({ $0.coordinator != victim.id }) == true {
-        followedAfter[mesh.id] = now
-      }
-      if known == nil, haveOneCoordinator() { known = now }
-      return known.map { now >= $0 + Self.aftermath } ?? false
-    }
-    return samples(
-      cluster.verdicts(on: victim.myself.name), watch, known: known, followedAfter: Array(followedAfter.values))
+    return try simulate(in: cluster)
   }
 
   private func simulate(in cluster: SimulatedCluster) throws -> Samples {
@@ -151,7 +114,7 @@ struct Coordinator: BenchScenario {
   }
 
   /// - Parameter known: the time until all members followed the next coordinator; nil if they never did.
-  private func samples(_ verdicts: Verdicts, _ watch: ReignWatch, known: Duration?, followedAfter: [Duration])
+  func samples(_ verdicts: Verdicts, _ watch: ReignWatch, known: Duration?, followedAfter: [Duration])
     -> Samples
   {
     var samples = Samples()
@@ -167,7 +130,7 @@ struct Coordinator: BenchScenario {
 }
 
 /// Counts, whenever a view has changed, how many members coordinate.
-private struct ReignWatch {
+struct ReignWatch {
   private let since: Duration
   private var last: Duration
   private var count = 0

@@ -1,6 +1,5 @@
-#if Tools
+#if Bench
 import ArgumentParser
-import Shoal
 import ShoalCharts
 import ShoalCore
 import ShoalIncidents

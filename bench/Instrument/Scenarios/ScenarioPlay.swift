@@ -1,5 +1,4 @@
-#if Tools
-import Shoal
+#if Bench
 import ShoalCharts
 import ShoalCore
 import ShoalIncidents

@@ -39,9 +39,6 @@ final class RealCluster: Cluster {
   /// Members that were begun, but are not yet in `meshes`.
   private var starting: [(name: String, mesh: EventLoopFuture<Mesh>)] = []
 
-  /// Largest share of probe periods in which members may stall because the machine is busy. In each period, a member
-  /// probes (checks) one other member. Beyond this share, a run is not valid.
-  static let guardedLimit = 0.05
   private static let limit = Duration.seconds(600)
   /// Maximum number of members that share an event loop. The loop is idle most of the time, and its members share
   /// wake-ups.
@@ -49,9 +46,6 @@ final class RealCluster: Cluster {
   /// Maximum number of members on one IP address. Each takes a port, and its outgoing connections take ports too.
   private static let nodesPerAddress = 4_000
   private static let startInterval = Duration.milliseconds(100)
-
-  /// Approximate memory that a run with real members needs, in bytes.
-  static func memory(nodes: Int) -> UInt64 { UInt64(nodes) * (100_000 + UInt64(nodes) * 240) }
 
   /// Raises the limit of open files to what the members need: two sockets each, and streams while they join. Throws
   /// when the limit stays too low.

@@ -1,4 +1,5 @@
 package import Foundation
+import ShoalInput
 
 /// Checks the bytes of a backup and writes them to a file, which gets its name only when it is complete and on disk.
 package final class BackupWriter {

@@ -1,4 +1,4 @@
-#if Tools
+#if Bench
 import Foundation
 import Synchronization
 

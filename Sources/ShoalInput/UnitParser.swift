@@ -1,4 +1,4 @@
-#if Configuration
+#if Configuration || Bench
 /// Reads times and sizes as people type them.
 package enum UnitParser {
   private struct Failure: Error, CustomStringConvertible { let description: String }

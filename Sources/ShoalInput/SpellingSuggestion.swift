@@ -1,4 +1,4 @@
-#if Configuration
+#if Configuration || Bench
 /// Finds what a mistyped name probably means.
 package enum SpellingSuggestion {
   /// Returns the name that begins like the mistyped one, or differs from it in few letters; nil when none is close.
