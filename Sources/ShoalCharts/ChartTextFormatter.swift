@@ -60,20 +60,11 @@ package enum ChartTextFormatter {
   /// Seconds to a tenth, as in `2.7 s`.
   package static func tenths(_ seconds: Double) -> String { "\(plain((seconds * 10).rounded() / 10)) s" }
 
-  /// A value and its uncertainty, rounded to the first digit of the uncertainty, as in `2.4 s` and `0.2 s`. Counts keep
-  /// their digits.
-  package static func figure(_ value: Double, error: Double, unit: String) -> (value: String, error: String) {
-    guard error > abs(value) * 1e-9, error.isFinite else { return (short(value, unit: unit), "0") }
-    let step = pow(10, log10(min(error, abs(value) > 0 ? abs(value) / 2 : error)).rounded(.down))
-    let rounded = unit == "1" && value == value.rounded() ? value : (value / step).rounded() * step
-    let errorStep = pow(10, log10(error).rounded(.down))
-    let bound = short((error / errorStep - 1e-9).rounded(.up) * errorStep, unit: unit)
-    // The usual text has a fixed number of decimals, of which those below the step are dropped.
-    guard let match = figure(rounded, unit: unit).wholeMatch(of: #/(\d+)\.(\d+)( .+)/#),
-      let shown = Double("\(match.1).\(match.2)"), shown > 0
-    else { return (figure(rounded, unit: unit), bound) }
-    let decimals = match.2.prefix(max(0, Int((-log10(step * shown / rounded)).rounded())))
-    return ("\(match.1)\(decimals.isEmpty ? "" : ".")\(decimals)\(match.3)", bound)
+  /// The uncertainty of a value, rounded up to one digit, as in `200 ms`.
+  package static func uncertainty(_ error: Double, of value: Double, unit: String) -> String {
+    guard error > abs(value) * 1e-9, error.isFinite else { return "0" }
+    let step = pow(10, log10(error).rounded(.down))
+    return short((error / step - 1e-9).rounded(.up) * step, unit: unit)
   }
 
   /// A number with its noun, as in `1 run` or `3 runs`.

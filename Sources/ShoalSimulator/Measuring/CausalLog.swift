@@ -20,6 +20,9 @@ package final class CausalLog {
     case scenario
   }
 
+  /// Waits without gaps or overlaps, earliest first.
+  package typealias Path = [(wait: Wait, length: Duration)]
+
   private struct Step {
     let time: Duration
     /// Index of the causing step; negative for a command, or a step before the log began.
@@ -27,6 +30,8 @@ package final class CausalLog {
     var wait: Wait
     /// Index of the last step in which the acting process had learned something; negative for none.
     var learned: Int32 = -1
+    /// The acting process; negative for none.
+    var process: Int32 = -1
   }
 
   /// The steps that have caused some numbered things: events of the world, or timers of one process.
@@ -45,14 +50,15 @@ package final class CausalLog {
   /// Maximum number of steps, which take about 150 MB. Later steps have no path.
   private static let limit = 4_000_000
 
-  private let origin: Duration
+  /// Virtual time at which the log began.
+  package let origin: Duration
   private var steps: [Step] = []
   private var events: Causes
   private var timers: [Causes]
   /// For each process, the last step in which it has learned something about the cluster.
   private var lastLearned: [Int32: Int32] = [:]
   /// Index of the running step; negative between steps.
-  private var current: Int32 = -1
+  private(set) var current: Int32 = -1
   private var isFull: Bool { steps.count >= Self.limit }
 
   /// Begins a log at the present moment of a world.
@@ -62,16 +68,39 @@ package final class CausalLog {
     timers = world.nodes.map { Causes(first: $0.engine.timersSet) }
   }
 
-  /// The waits that have led to the last step before the log was `total` old. They add up to `total`, earliest first.
-  /// Nil when the log was full by then.
-  package func path(over total: Duration) -> [(wait: Wait, length: Duration)]? {
-    let end = origin + total
-    if isFull, steps[steps.count - 1].time <= end { return nil }
-    var path: [(wait: Wait, length: Duration)] = []
-    var (index, time) = (steps.lastIndex { $0.time <= end } ?? -1, end)
+  /// The waits that have led to the last step of a span of virtual time. They add up to that span. Nil when the log
+  /// was full by then.
+  package func path(over span: ClosedRange<Duration>) -> Path? {
+    if isFull, steps[steps.count - 1].time <= span.upperBound { return nil }
+    return path(to: steps.lastIndex { $0.time <= span.upperBound } ?? -1, over: span)
+  }
+
+  /// The waits on the way of one update, from its publication to a process that has learned it. Nil when the log
+  /// was full by then.
+  ///
+  /// In a busy cluster, the cause of a packet is often another update. So the way is followed from each process to
+  /// the one that told it, and only the waits since that one had learned the update count.
+  package func path(of update: GossipSpreadMeasurement, to process: Int32) -> Path? {
+    guard var learning = update.steps[process], learning >= 0 else { return nil }
+    var way: Path = []
+    while true {
+      let step = steps[Int(learning)]
+      let teller = step.cause >= 0 ? steps[Int(step.cause)].process : -1
+      guard let former = update.steps[teller], former >= 0, former < learning else {
+        return path(to: Int(learning), over: update.since...step.time) + way
+      }
+      way = path(to: Int(learning), over: steps[Int(former)].time...step.time) + way
+      learning = former
+    }
+  }
+
+  private func path(to last: Int, over span: ClosedRange<Duration>) -> Path {
+    let beginning = span.lowerBound
+    var path: Path = []
+    var (index, time) = (last, span.upperBound)
     // The latest step in which a process that has handled the packets after `index` had learned something.
     var answered: Int32 = -1
-    while index >= 0 {
+    while index >= 0, time > beginning {
       let step = steps[index]
       // A periodic probe fetches what its target has learned, unless the path begins with that probe.
       let isFetching = step.wait == .timer(.probe) && step.cause >= 0 && answered < index
@@ -82,13 +111,13 @@ package final class CausalLog {
         answered = -1
       }
       if answered >= cause { answered = -1 }
-      let start = cause < 0 ? origin : steps[Int(cause)].time
+      let start = cause < 0 ? beginning : max(beginning, steps[Int(cause)].time)
       // A member takes its turn at pinging the dead in one of several probe periods.
       let isTurn = step.wait == .timer(.probe) && path.last?.wait == .pingOfDead
       path.append((isTurn ? .pingOfDead : step.wait, time - start))
       (index, time) = (Int(cause), start)
     }
-    return (path + [(.scenario, time - origin)]).filter { $0.length > .zero }.reversed()
+    return (path + [(.scenario, time - beginning)]).filter { $0.length > .zero }.reversed()
   }
 
   // MARK: Reports from the simulated world
@@ -129,7 +158,10 @@ package final class CausalLog {
 
   func noteTimers(of node: SimulatedNode) {
     guard !isFull else { return }
-    if current >= 0 { steps[Int(current)].learned = lastLearned[node.index] ?? -1 }
+    if current >= 0 {
+      steps[Int(current)].learned = lastLearned[node.index] ?? -1
+      steps[Int(current)].process = node.index
+    }
     while timers.count <= node.index { timers.append(Causes()) }
     timers[Int(node.index)].fill(upTo: node.engine.timersSet, with: current)
   }

@@ -10,8 +10,10 @@ package struct GossipSpreadMeasurement {
   package private(set) var learnedAfter: [Duration] = []
   /// How many copies of the update were sent in datagrams and frames, lost ones included.
   package internal(set) var copies = 0
-  // The processes that have learned the update. Never iterated, since the order of sets differs between runs.
-  private var observers: Set<Int32> = []
+  /// The process that belongs to each time of `learnedAfter`.
+  package private(set) var learners: [Int32] = []
+  /// For each process that has learned the update, the step of the `CausalLog` in which it did; negative without a log.
+  private(set) var steps: [Int32: Int32] = [:]
 
   init(id: NodeID, incarnation: UInt64, since: Duration) {
     self.id = id
@@ -19,7 +21,10 @@ package struct GossipSpreadMeasurement {
     self.since = since
   }
 
-  mutating func learned(by process: Int32, at now: Duration) {
-    if observers.insert(process).inserted { learnedAfter.append(now - since) }
+  mutating func learned(by process: Int32, at now: Duration, step: Int32) {
+    guard steps[process] == nil else { return }
+    steps[process] = step
+    learners.append(process)
+    learnedAfter.append(now - since)
   }
 }

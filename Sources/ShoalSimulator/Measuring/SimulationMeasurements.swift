@@ -62,8 +62,10 @@ package struct SimulationMeasurements {
   }
 
   /// Records an event that a node has published about `subject`.
+  ///
+  /// - Parameter step: the running step of the `CausalLog`; negative without one.
   mutating func observe(
-    _ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode?, at now: Duration
+    _ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode?, at now: Duration, step: Int32
   ) {
     guard let member = event.member, member.id != node.id else { return }
     switch event.kind {
@@ -73,7 +75,7 @@ package struct SimulationMeasurements {
     case .joined, .recovered, .updated:
       if event.kind != .updated { countArrival(of: member.id, isNew: event.kind == .joined, at: node) }
       for place in updateByID[member.id] ?? [] where member.incarnation >= updates[place].incarnation {
-        updates[place].learned(by: node.index, at: now)
+        updates[place].learned(by: node.index, at: now, step: step)
       }
     case .left: countDeparture(of: member.id, at: node)
     case .metadataChanged, .suspected, .reaped, .admitted, .isolated, .isolationEnded, .joinFailed, .coordinatorChanged,

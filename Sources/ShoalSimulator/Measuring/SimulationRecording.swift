@@ -92,8 +92,11 @@ package struct SimulationRecording: Sendable {
 
   private let start: Instant
   private var lastArrival: (process: Int32, time: Instant, label: Label)?
+  /// The number of updates that are still to be ignored, before one is followed.
+  private var skipped: Int
 
-  init(_ nodes: [SimulatedNode], at now: Instant) {
+  init(_ nodes: [SimulatedNode], at now: Instant, skipping skipped: Int) {
+    self.skipped = skipped
     start = now
     since = SimulationClock.elapsed(at: now)
     names = nodes.map(\.name)
@@ -110,6 +113,10 @@ package struct SimulationRecording: Sendable {
   /// Follows an update, unless another update is followed already.
   mutating func follow(_ topic: Topic, about subject: SimulatedNode, at now: Instant) {
     guard news == nil else { return }
+    guard skipped == 0 else {
+      skipped -= 1
+      return
+    }
     let incarnation = topic == .updated || topic == .returned ? subject.engine.myself.incarnation + 1 : 0
     news = News(subject: subject.index, topic: topic, since: seconds(now), id: subject.id, incarnation: incarnation)
   }

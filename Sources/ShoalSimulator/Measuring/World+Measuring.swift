@@ -6,7 +6,11 @@ extension World {
   package func beginMeasuring() { measurement = SimulationMeasurements() }
 
   /// Begins to record details for pictures. Running members must have one view.
-  package func beginRecording() { recording = SimulationRecording(nodes, at: clock) }
+  ///
+  /// - Parameter skipped: the number of updates or departures that come before the followed one.
+  package func beginRecording(skipping skipped: Int = 0) {
+    recording = SimulationRecording(nodes, at: clock, skipping: skipped)
+  }
 
   /// Lets the recording follow the next update of this kind, unless it follows another update already. Without this call, it
   /// follows the first departure.
@@ -26,8 +30,10 @@ extension World {
   func account(_ purpose: PacketPurpose, from node: SimulatedNode, to receiver: Int32, _ add: (inout Traffic) -> Void) {
     let before = node.traffic.bytes
     add(&node.traffic)
-    if network.crossesRegions(node.machine, receiver) { node.traffic.crossRegionBytes += node.traffic.bytes - before }
-    recording?.sent(node.traffic.bytes - before, for: purpose, at: clock)
+    let bytes = node.traffic.bytes - before
+    if network.crossesRegions(node.machine, receiver) { node.traffic.crossRegionBytes += bytes }
+    if network.crossesZones(node.machine, receiver) { node.traffic.crossZoneBytes += bytes }
+    recording?.sent(bytes, for: purpose, at: clock)
   }
 
   func measure(_ node: SimulatedNode) {
@@ -38,7 +44,7 @@ extension World {
   func measure(_ event: EngineEvent, by node: SimulatedNode, about subject: SimulatedNode?) {
     if let subject { recording?.observe(event, by: node, about: subject, at: clock) }
     guard measurement != nil else { return }
-    measurement?.observe(event, by: node, about: subject, at: now)
+    measurement?.observe(event, by: node, about: subject, at: now, step: causes?.current ?? -1)
   }
 
   func measure(datagram bytes: Range<Int>) {

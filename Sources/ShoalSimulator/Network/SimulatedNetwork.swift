@@ -55,13 +55,18 @@ struct SimulatedNetwork {
   /// The tags `region` and `zone` of a machine's processes.
   func tags(of machine: Int32) -> [String: String] { conditions.topology?.tags(at: sites[Int(machine)].place) ?? [:] }
 
+  /// Whether two machines are in different zones or regions. An address without a machine, -1, is in every zone.
+  func crossesZones(_ sender: Int32, _ receiver: Int32) -> Bool {
+    sender >= 0 && receiver >= 0 && sites[Int(sender)].place != sites[Int(receiver)].place
+  }
+
   /// Whether two machines are in different regions. An address without a machine, -1, is in every region.
   func crossesRegions(_ sender: Int32, _ receiver: Int32) -> Bool {
     sender >= 0 && receiver >= 0 && sites[Int(sender)].place.region != sites[Int(receiver)].place.region
   }
 
   private func distance(_ sender: Int32, _ receiver: Int32) -> Nanoseconds {
-    guard sender >= 0, receiver >= 0, sites[Int(sender)].place != sites[Int(receiver)].place else { return 0 }
+    guard crossesZones(sender, receiver) else { return 0 }
     let latency = conditions.topology?.latency(from: sites[Int(sender)].place, to: sites[Int(receiver)].place)
     return Nanoseconds(latency ?? .zero)
   }

@@ -10,6 +10,8 @@ public struct Traffic: Sendable, Hashable {
   public var streamBytes: UInt64 = 0
   /// The part of `bytes` that went to another region.
   public var crossRegionBytes: UInt64 = 0
+  /// The part of `bytes` that went to another zone, also in another region.
+  public var crossZoneBytes: UInt64 = 0
 
   /// Begins without any traffic.
   public init() {}
@@ -24,6 +26,7 @@ public struct Traffic: Sendable, Hashable {
     sum.datagramBytes += right.datagramBytes
     sum.streamBytes += right.streamBytes
     sum.crossRegionBytes += right.crossRegionBytes
+    sum.crossZoneBytes += right.crossZoneBytes
     return sum
   }
 
@@ -34,6 +37,7 @@ public struct Traffic: Sendable, Hashable {
     difference.datagramBytes -= earlier.datagramBytes
     difference.streamBytes -= earlier.streamBytes
     difference.crossRegionBytes -= earlier.crossRegionBytes
+    difference.crossZoneBytes -= earlier.crossZoneBytes
     return difference
   }
 

@@ -13,6 +13,8 @@ struct ClusterPlan: Sendable {
   var fault: Fault?
   /// Whether simulated runs record their details for pictures.
   var isRecorded = false
+  /// Which update or crash of a run the pictures follow, counted from 0.
+  var recordedEvent = 0
   /// Whether each real member has its own identity.
   var hasIdentities = false
   /// What the members wait for, which decides from when the causes of their waits are logged; nil for no log.
@@ -115,6 +117,8 @@ struct Spread {
   var copies: Int
   /// Times from the publication until other members learned the update, earliest first.
   var learnedAfter: [Duration]
+  /// Where the time until the last of these members went; empty if that is not known.
+  var phases: [Phase] = []
 }
 
 /// How a process ends without a goodbye.

@@ -31,9 +31,6 @@ final class SimulatedCluster: Cluster {
   static let undeployed = 3
   static let limit = Duration.seconds(600)
 
-  /// Approximate memory of a run, in bytes. Every member knows every other one, and all share the members' records.
-  static func memory(nodes: Int) -> UInt64 { UInt64(nodes) * UInt64(nodes) * 160 }
-
   init(_ plan: ClusterPlan, seed: UInt64) {
     self.plan = plan
     world = World(seed: seed, configuration: plan.configuration, network: plan.conditions, checks: .off)
@@ -72,9 +69,12 @@ final class SimulatedCluster: Cluster {
       }, limit: limit)
   }
 
-  private func awaitViews() {
+  /// Makes the present moment the beginning of the wait for one view.
+  ///
+  /// - Parameter keepingCauses: whether the log of causes goes on, because it explains earlier updates too.
+  func awaitViews(keepingCauses: Bool = false) {
     viewsAwaitedSince = world.now
-    if plan.goal == .view { logCauses() }
+    if plan.goal == .view, !keepingCauses { logCauses() }
   }
 
   /// Makes the present moment the beginning of the path that `phases(over:)` explains.
@@ -82,7 +82,21 @@ final class SimulatedCluster: Cluster {
 
   /// Where the time went until the last member knew, which took `seconds`.
   func phases(over seconds: Double) -> [Phase] {
-    Phase.phases(of: world.causes?.path(over: .nanoseconds(Int64((seconds * 1e9).rounded()))) ?? [], in: plan)
+    guard let log = world.causes else { return [] }
+    let start = plan.goal == .view ? viewsAwaitedSince : log.origin
+    let end = start + .nanoseconds(Int64((seconds * 1e9).rounded()))
+    return Phase.phases(of: log.path(over: start...end) ?? [], in: plan)
+  }
+
+  /// Where the time went from a member's crash until the last member declared it dead.
+  func phases(ofDeath name: String) -> [Phase] {
+    guard let watch = watch(of: name), let time = watch.lastDead else { return [] }
+    return Phase.phases(of: world.causes?.path(over: watch.since...watch.since + time) ?? [], in: plan)
+  }
+
+  /// Where the time went from the publication of an update until a process had it.
+  func phases(of update: GossipSpreadMeasurement, at process: Int32) -> [Phase] {
+    Phase.phases(of: world.causes?.path(of: update, to: process) ?? [], in: plan)
   }
 
   func form() throws { try form(over: .zero) }
@@ -122,7 +136,7 @@ final class SimulatedCluster: Cluster {
     world.beginMeasuring()
     unmeasured = (world.now, world.nodes.map(\.traffic))
     if plan.goal == .news { logCauses() } else { world.causes = nil }
-    if plan.isRecorded { world.beginRecording() }
+    if plan.isRecorded { world.beginRecording(skipping: plan.recordedEvent) }
   }
 
   func drawDuration(below limit: Duration) -> Duration {
@@ -259,7 +273,11 @@ final class SimulatedCluster: Cluster {
     let others = plan.nodes - 1
     _ = world.run(
       until: { $0.measurement?.updates.allSatisfy { $0.learnedAfter.count >= others } ?? true }, limit: limit)
-    return measured.updates.map { Spread(copies: $0.copies, learnedAfter: $0.learnedAfter) }
+    return measured.updates.map { update in
+      var spread = Spread(copies: update.copies, learnedAfter: update.learnedAfter)
+      if update.learners.count >= others, let last = update.learners.last { spread.phases = phases(of: update, at: last) }
+      return spread
+    }
   }
 
   /// How many members were wrongly declared dead. A member that has left counts as well, since the others should know
@@ -288,7 +306,11 @@ final class SimulatedCluster: Cluster {
     let (all, seconds) = (sent.reduce(Traffic(), +), (world.now - unmeasured.time) / .seconds(1))
     var samples = Samples()
     samples.add(.crossRegionShare, Double(all.crossRegionBytes) / Double(max(1, all.bytes)))
-    samples.add(.meanTraffic, Double(all.bytes) / Double(plan.nodes) / max(1e-6, seconds))
+    samples.add(.crossZoneShare, Double(all.crossZoneBytes) / Double(max(1, all.bytes)))
+    let memberSeconds = Double(plan.nodes) * max(1e-6, seconds)
+    samples.add(.meanTraffic, Double(all.bytes) / memberSeconds)
+    samples.add(.withinZoneTraffic, Double(all.bytes - all.crossZoneBytes) / memberSeconds)
+    samples.add(.crossZoneTraffic, Double(all.crossZoneBytes) / memberSeconds)
     samples.add(.busiestBytes, Double(sent.map(\.bytes).max() ?? 0))
     return samples
   }

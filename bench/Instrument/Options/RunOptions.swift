@@ -5,9 +5,9 @@ import ShoalCore
 /// The options that all scenarios share.
 struct RunOptions: ParsableArguments, Sendable {
   @Option(
-    parsing: .unconditional,
+    name: [.long, .customLong("members")], parsing: .unconditional,
     help:
-      "Number of nodes. The default differs by scenario. A list, as in 10,100,1000, compares its values, here and in any other option."
+      "Number of members. The default differs by scenario. A list, as in 10,100,1000, compares its values, here and in any other option."
   )
   var nodes: Int?
 

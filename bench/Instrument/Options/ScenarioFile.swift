@@ -9,12 +9,18 @@ import Synchronization
 struct ScenarioFile: Sendable {
   private typealias Word = ScenarioStep.Word
 
+  /// The options that lines of a file stand for.
+  private struct Options: ParsableArguments {
+    @OptionGroup var run: RunOptions
+    @OptionGroup var updates: SteadyUpdates.Options
+  }
+
   /// Limits beyond which a file is refused.
   static let (byteLimit, memberLimit, stepLimit, optionLimit) = (1 << 20, 5_000, 1_000, 100)
   static let timeLimit = Duration.seconds(8 * 86_400)
   private static let optionNames = [
     "latency", "jitter", "loss", "loss-pattern", "bandwidth", "regions", "region-latency", "region-loss", "zones",
-    "preset", "set", "without",
+    "preset", "set", "without", "updates",
   ]
   /// The files that were read. Each variant of a sweep asks again, but a pipe can be read only once.
   private static let known = Mutex<[String: ScenarioFile]>([:])
@@ -66,7 +72,9 @@ struct ScenarioFile: Sendable {
     for (place, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
       do { try add(Self.words(of: line), line: place + 1) } catch { throw mistake("\(error)", in: place + 1) }
     }
-    guard !steps.isEmpty else { throw ValidationError("\(path) has no fault; add a line such as: at 10s crash 30%") }
+    guard !steps.isEmpty || options.contains(where: { $0.name == "updates" }) else {
+      throw ValidationError("\(path) has no fault; add a line such as: at 10s crash 30%")
+    }
     if let line = observations.values.min(),
       let absent = ["no-coordinator", "deaths", "failovers"].first(where: { observations[$0] == nil })
     {
@@ -74,8 +82,8 @@ struct ScenarioFile: Sendable {
     }
     // Options may depend on each other, so the wrong line is the first from which on the final error appears.
     func error(upTo count: Int) -> String? {
-      do { _ = try RunOptions.parse(options.prefix(count).flatMap { ["--\($0.name)", $0.value] }) } catch {
-        return RunOptions.message(for: error)
+      do { _ = try Options.parse(options.prefix(count).flatMap { ["--\($0.name)", $0.value] }) } catch {
+        return Options.message(for: error)
       }
       return nil
     }

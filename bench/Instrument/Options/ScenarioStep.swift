@@ -14,8 +14,10 @@ struct ScenarioStep: Sendable {
     case all, coordinator
     case share(Double)
     case count(Int)
-    /// Members, zones or regions.
+    /// Members, zones, regions, or the roles `servers` and `workers`.
     case names([String])
+    /// A share or a count of the named members.
+    indirect case part(Targets, of: [String])
   }
 
   /// A word that narrows a fault of links down.
@@ -134,7 +136,14 @@ struct ScenarioStep: Sendable {
 
   static func targets(_ words: [Word]) throws -> Targets {
     guard let first = words.first else {
-      throw ValidationError("name the members: a name, a zone, 3, 30%, coordinator or all")
+      throw ValidationError("name the members: a name, a zone, 3, 30%, 2 of servers, coordinator or all")
+    }
+    if words.count > 2, !words[1].isQuoted, words[1].text.lowercased() == "of" {
+      let amount = try targets([first])
+      switch amount {
+      case .share, .count: return .part(amount, of: try names(Array(words.dropFirst(2))))
+      case .all, .coordinator, .names, .part: break
+      }
     }
     let word = words.count == 1 && !first.isQuoted ? first.text.lowercased() : ""
     if word.hasSuffix("%") { return .share(try Quantity.share(word)) }

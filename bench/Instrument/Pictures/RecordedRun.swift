@@ -17,6 +17,11 @@ struct RecordedRun: Sendable {
   private static let slowestShown = 5
 
   /// - Returns: nil for a world without a recording.
+  init?(_ cluster: SimulatedCluster) {
+    self.init(cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince, aliases: cluster.aliases)
+  }
+
+  /// - Returns: nil for a world without a recording.
   init?(_ world: World, viewsAwaitedSince: Duration, aliases: [String: String] = [:]) {
     guard var recording = world.recording else { return nil }
     recording.rename(aliases)

@@ -44,16 +44,16 @@ package struct Figures: Codable, Sendable, Equatable {
     }
   }
 
-  /// The median with the digits that its runs justify, and half the width of its 95 % confidence interval. The interval
-  /// comes from the ranks of the runs' medians; below nine runs it spans them all. It is nil for one run.
+  /// The median, and half the width of its 95 % confidence interval. The interval comes
+  /// from the ranks of the runs' medians; below nine runs it spans them all. It is nil for one run.
   func median(byRun: [Double?]?) -> (value: String, error: String?) {
     let runs = (byRun ?? []).map { $0 ?? .infinity }.sorted()
     let rank = Swift.max(0, Int(Double(runs.count - 1) / 2 - 0.98 * Double(runs.count).squareRoot()))
     guard let p50, runs.count > 1, runs[runs.count - 1 - rank].isFinite else {
       return (ChartTextFormatter.figure(p50, unit: unit), nil)
     }
-    let text = ChartTextFormatter.figure(p50, error: (runs[runs.count - 1 - rank] - runs[rank]) / 2, unit: unit)
-    return (text.value, text.error)
+    let error = (runs[runs.count - 1 - rank] - runs[rank]) / 2
+    return (ChartTextFormatter.figure(p50, unit: unit), ChartTextFormatter.uncertainty(error, of: p50, unit: unit))
   }
 
   /// Writes null for a figure that is not known, so that every key is always there.
@@ -75,17 +75,27 @@ package struct Samples: Sendable {
   /// When each member came to know what the scenario waits for.
   private(set) var curves: [ConvergenceCurve] = []
 
-  /// Where the time of the first curve went; empty if that is not known.
-  var phases: [Phase] = []
+  /// For each curve of a run, where its time went; empty if that is not known.
+  var phases: [[Phase]] = []
+  /// For a scenario's file with updates: the time of each measured update, and where it went.
+  var updates: [(seconds: Double, phases: [Phase])] = []
   /// The outage and the faults, for a scenario's file.
   var play: ScenarioPlay.Result?
 
-  mutating func add(_ curve: ConvergenceCurve) { curves.append(curve) }
+  mutating func add(_ curve: ConvergenceCurve, phases: [Phase] = []) {
+    curves.append(curve)
+    self.phases.append(phases)
+  }
 
   /// Adds how an update has spread among `members` members: its curve, and the times to 50, 99 and 100 %.
-  mutating func add(spread learnedAfter: [Duration], among members: Int) {
+  mutating func add(spread learnedAfter: [Duration], among members: Int, phases: [Phase] = []) {
     let curve = ConvergenceCurve(times: learnedAfter, of: members)
-    add(curve)
+    add(curve, phases: phases)
+    addTimes(of: curve)
+  }
+
+  /// Adds the times until 50, 99 and 100 % of the members had an update.
+  mutating func addTimes(of curve: ConvergenceCurve) {
     for (metric, percent) in [(Metric.t50, 50), (.t99, 99), (.t100, 100)] {
       if let time = curve.value(percent: percent) { add(metric, time) } else { add(metric, nil) }
     }
@@ -104,6 +114,7 @@ package struct Samples: Sendable {
     for (metric, more) in other.values { values[metric, default: []] += more }
     for (metric, count) in other.missing { missing[metric, default: 0] += count }
     curves += other.curves
+    phases += other.phases
   }
 
   /// The metrics that have samples, by name.

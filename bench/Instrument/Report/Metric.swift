@@ -52,6 +52,11 @@ package struct Metric: Sendable, Hashable {
   package static let bytesPerNodeSecond = Metric("bytes_per_node_second", "B/s")
   /// The share of all bytes that go from one region to another.
   package static let crossRegionShare = Metric("cross_region_share", "1")
+  /// The share of all bytes that go from one zone to another, also in another region.
+  package static let crossZoneShare = Metric("cross_zone_share", "1")
+  /// Bytes that a member sends in a second to its own zone, and to other zones, on average.
+  package static let withinZoneTraffic = Metric("within_zone_traffic", "B/s")
+  package static let crossZoneTraffic = Metric("cross_zone_traffic", "B/s")
 
   /// Time from the last start, or from the end of a fault, until every member has the same correct view.
   package static let timeToOneView = Metric("time_to_one_view", "s")
@@ -92,7 +97,7 @@ package struct Metric: Sendable, Hashable {
   /// Bytes that the busiest member has sent from a scenario's event to its end.
   static let busiestBytes = Metric("busiest_bytes", "B")
   /// Bytes that a member has sent in a second from a scenario's event to its end, on average.
-  static let meanTraffic = Metric("mean_traffic", "B/s")
+  package static let meanTraffic = Metric("mean_traffic", "B/s")
 
   /// CPU time of all real members while they were measured, user and system.
   package static let cpuSeconds = Metric("cpu_seconds", "s")

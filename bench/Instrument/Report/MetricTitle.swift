@@ -1,9 +1,14 @@
 #if Bench
 /// What the names of metrics mean, for people. JSON and `--expect` use the names.
-enum MetricTitle {
+package enum MetricTitle {
   /// The title of a metric, or its name where there is none.
-  static func of(_ name: String) -> String {
+  package static func of(_ name: String) -> String {
     titles[name] ?? ofSuite(name) ?? name
+  }
+
+  /// Adds a column of meanings to a table whose rows begin with the names of metrics.
+  static func explain(_ rows: [[String]]) -> [[String]] {
+    [rows[0] + ["meaning"]] + rows.dropFirst().map { $0 + [of($0[0]) == $0[0] ? "" : of($0[0])] }
   }
 
   /// The name of a program that Shoal is compared with.
@@ -25,11 +30,19 @@ enum MetricTitle {
       (.takeover, "failover time after the death is known"),
       (.coordinatorShare, "share of time with a coordinator"),
       (.leftEverywhere, "time until all members know"),
+      (.t50, "time to reach half of the members"),
+      (.t99, "time to reach 99 % of the members"),
       (.t100, "time to reach all members"),
+      (.bytesPerMember, "bytes that an update costs each member"),
+      (.ownerBytes, "bytes sent by the owner of the metadata"),
+      (.falseDeathsPerNodeHour, "false deaths per member"),
       (.transmissionsPerMember, "transmissions per member"),
       (.packetsPerNodeSecond, "packets sent per member"),
       (.bytesPerNodeSecond, "bytes sent per member"),
       (.crossRegionShare, "share of bytes between regions"),
+      (.crossZoneShare, "share of bytes between zones"),
+      (.withinZoneTraffic, "traffic that a member sends within its zone"),
+      (.crossZoneTraffic, "traffic that a member sends to other zones"),
       (.timeToOneView, "time to converge"),
       (.meanTraffic, "mean traffic that a member sends"),
       (.busiestBytes, "bytes sent by the busiest member"),

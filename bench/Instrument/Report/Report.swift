@@ -25,8 +25,9 @@ package struct Report: Codable, Sendable {
   /// For each metric, the median of each run; nil in a run where the awaited event did not happen. Only scenarios have
   /// these values.
   package private(set) var byRun: [String: [Double?]]?
-  /// Where the time of the median run went. Only simulated scenarios have phases.
+  /// Where the time of the median run, update or crash went, and of the slowest. Only simulated scenarios have phases.
   package var phases: [Phase]?
+  package var worstPhases: [Phase]?
   /// For the replay of an incident: whether its original settings give the real outcome.
   package var reproduced: Bool?
   /// The figures as the command has printed them, if it lays them out itself.
@@ -41,6 +42,7 @@ package struct Report: Codable, Sendable {
     case scenario, command, transport, nodes, seed, runs, preset, machine, version, date, valid, failed, metrics,
       phases, reproduced, markdown
     case byRun = "by_run"
+    case worstPhases = "worst_phases"
     case goalRuns = "goal_runs"
   }
 
@@ -140,7 +142,7 @@ package struct Report: Codable, Sendable {
       }
   }
 
-  /// `rows` with the uncertainty of each median beside it, and without the digits that it makes meaningless.
+  /// `rows` with the uncertainty of each median beside it.
   var estimatedRows: [[String]] {
     guard byRun != nil, runs > 1, let column = rows[0].firstIndex(of: "p50"), column > 0 else { return rows }
     return rows.enumerated().map { place, row in
@@ -152,8 +154,7 @@ package struct Report: Codable, Sendable {
   /// `estimatedRows` for a terminal. Each row ends with what its metric means.
   var table: String {
     let rows = estimatedRows
-    let explained = rows.dropFirst().map { $0 + [MetricTitle.of($0[0]) == $0[0] ? "" : MetricTitle.of($0[0])] }
-    return ChartTextFormatter.table([rows[0] + ["meaning"]] + explained, leftAligned: [rows[0].count])
+    return ChartTextFormatter.table(MetricTitle.explain(rows), leftAligned: [rows[0].count])
   }
 
   /// `rows` for a page: with titles in place of the names of metrics, figures and programs, without the metrics that only

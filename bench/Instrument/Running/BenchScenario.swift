@@ -15,6 +15,8 @@ protocol BenchScenario: ParsableCommand, Sendable {
 
   var options: RunOptions { get set }
   var question: Question { get }
+  /// Approximate memory of a simulated run for each pair of members, in bytes.
+  var bytesPerPair: UInt64 { get }
 
   /// Throws a `ValidationError` when the scenario's own options make no sense.
   func checkOptions() throws
@@ -47,6 +49,8 @@ struct Question {
   /// Approximate virtual time of a run, from the event on; nil when a run ends as soon as all members know each other.
   let length: Double?
   var goal = Goal.news
+  /// What one of several curves of a run stands for, as in "update".
+  var sample = "update"
 
   /// The chart without its lines. It shows a distribution if the metric is no time.
   var chart: Chart {
@@ -64,7 +68,9 @@ struct Question {
 
   /// The question of a scenario that waits until all members know of a crash.
   static func death(_ event: String, length: Double) -> Question {
-    Question(event: event, knowledge: "know of the death", origin: "the crash", metric: .deadEverywhere, length: length)
+    Question(
+      event: event, knowledge: "know of the death", origin: "the crash", metric: .deadEverywhere, length: length,
+      sample: "death")
   }
 }
 
@@ -90,6 +96,8 @@ extension BenchScenario {
   /// Largest number of members in a cluster. Larger clusters were never tried, and no machine has the memory.
   private static var nodeLimit: Int { 100_000 }
 
+  var bytesPerPair: UInt64 { 40 }
+
   func checkOptions() throws {}
   func configure(_ configuration: inout CoreConfiguration) {}
 
@@ -103,13 +111,15 @@ extension BenchScenario {
   /// Approximate memory of one run, in bytes.
   var neededMemory: UInt64 {
     let count = UInt64(nodes)
-    return isSimulated ? SimulatedCluster.memory(nodes: nodes) : count * (100_000 + count * 240)
+    return isSimulated ? count * (10_000 + count * bytesPerPair) : count * (100_000 + count * 240)
   }
 
   /// The metrics that are measured on the chosen transport.
   var metrics: [Metric] {
-    Self.metrics + (isSimulated ? [] : Metric.ofRealNodes)
-      + (options.network.conditions.topology?.regionLatencies == nil ? [] : [.crossRegionShare])
+    var metrics = Self.metrics + (isSimulated ? [] : Metric.ofRealNodes)
+    if options.network.conditions.topology?.regionLatencies != nil { metrics.append(.crossRegionShare) }
+    if options.network.regions.zones > 1 { metrics += [.withinZoneTraffic, .crossZoneTraffic, .crossZoneShare] }
+    return metrics
   }
 
   func validate() throws {

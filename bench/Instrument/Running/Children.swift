@@ -41,6 +41,9 @@ package enum Children {
     catchSignals()
   }
 
+  /// Whether a signal prints the results so far.
+  static var hasLastWords: Bool { lastWords.withLock { $0 != nil } }
+
   /// Waits while the handler of a signal ends the process.
   static func awaitEnd() { endings.withLock { _ in } }
 

@@ -67,6 +67,14 @@ package struct Experiment: Sendable {
     }
   }
 
+  /// The work of all runs, in a unit that only serves to compare experiments. Each member acts once in a probe
+  /// interval, and in a large cluster, setting up the member lists takes longer than that.
+  var work: Double {
+    let interval = ((try? scenario.options.configuration) ?? .lan).detection.probeInterval / .seconds(1)
+    let nodes = Double(scenario.nodes)
+    return Double(scenario.runs) * nodes * (1 / interval + nodes / 1_500)
+  }
+
   /// What is measured, in words: members, network, settings and runs.
   var facts: [String] {
     let options = scenario.options
@@ -101,7 +109,7 @@ package struct Experiment: Sendable {
     // Stalls do not make a run of `converge` invalid: forming a cluster is one burst of work, and a busy machine is
     // part of what is measured.
     let guarded = scenario is Converge ? nil : samples.figures(of: .guardedShare).max
-    var report = Report(
+    let report = Report(
       type(of: scenario).name, command: words.withoutFiles.joined(separator: " "), transport: options.transport,
       nodes: scenario.nodes, seed: options.seed, runs: scenario.runs, preset: try options.base.preset,
       figures: scenario.metrics.filter { samples.has($0) || !(scenario is RunFile) }.map {
@@ -109,22 +117,25 @@ package struct Experiment: Sendable {
       },
       isValid: guarded ?? 0 <= Machine.guardedLimit,
       samplesByRun: runs)
-    report.phases = runs.phases.first.flatMap { $0.phases.isEmpty ? nil : $0.phases }
-    return Outcome(experiment: self, report: report, runs: runs, slowest: slowest)
+    var outcome = Outcome(experiment: self, report: report, runs: runs, slowest: slowest)
+    let paths = outcome.paths.prefix(samples.curves.count > 1 ? 2 : 1).map { $0.phases.isEmpty ? nil : $0.phases }
+    (outcome.report.phases, outcome.report.worstPhases) = (paths.first ?? nil, paths.last ?? nil)
+    return outcome
   }
 
   private struct Board {
     var next = 0
     var finished: [Int: Samples] = [:]
-    var slowest: (time: Double, run: RecordedRun)?
+    /// The run with the slowest event, and the place of that event in the run.
+    var slowest: (time: Double, run: RecordedRun, event: Int)?
     /// The failure of the run with the lowest seed.
     var failure: (run: Int, error: StepFailure)?
 
     /// Keeps a run if it is the slowest so far. Of two equal runs it keeps the lower seed, whichever has finished first.
     mutating func offer(_ run: RecordedRun, curves: [ConvergenceCurve]) {
-      let time = curves.map { $0.value(percent: 100) ?? .infinity }.max() ?? 0
+      let time = curves.map(\.completion).max() ?? 0
       if let slowest, (time, slowest.run.seed) < (slowest.time, run.seed) { return }
-      slowest = (time, run)
+      slowest = (time, run, curves.firstIndex { $0.completion == time } ?? 0)
     }
   }
 
@@ -133,7 +144,7 @@ package struct Experiment: Sendable {
     let board = Mutex(Board())
     let machine = ProcessInfo.processInfo
     // As many runs at once as fit into three fifths of the memory.
-    let affordable = Int(clamping: machine.physicalMemory / 5 * 3 / (SimulatedCluster.memory(nodes: plan.nodes) + 1))
+    let affordable = Int(clamping: machine.physicalMemory / 5 * 3 / scenario.neededMemory)
     DispatchQueue.concurrentPerform(iterations: max(1, min(runs, machine.activeProcessorCount, affordable))) { _ in
       while true {
         let run = board.withLock { board -> Int? in
@@ -148,11 +159,12 @@ package struct Experiment: Sendable {
         let result = Result {
           var samples = try scenario.measure(in: cluster)
           samples.append(cluster.traffic)
-          samples.phases = samples.curves.first?.value(percent: 100).map(cluster.phases) ?? []
+          if samples.phases == [[]], let time = samples.curves[0].value(percent: 100) {
+            samples.phases = [cluster.phases(over: time)]
+          }
           return samples
         }
-        let recorded = RecordedRun(
-          cluster.world, viewsAwaitedSince: cluster.viewsAwaitedSince, aliases: cluster.aliases)
+        let recorded = RecordedRun(cluster)
         board.withLock { board in
           switch result {
           case .success(let samples):
@@ -165,11 +177,21 @@ package struct Experiment: Sendable {
         progress.finish(run: run)
       }
     }
-    return try board.withLock { board in
-      if let failure = board.failure { throw failure.error }
-      // Return the samples in the order of the seeds, whichever run finished first.
-      return ((0..<runs).map { board.finished[$0] ?? Samples() }, board.slowest?.run)
-    }
+    let result = board.withLock { $0 }
+    if let failure = result.failure { throw failure.error }
+    // Return the samples in the order of the seeds, whichever run finished first.
+    let samples = (0..<runs).map { result.finished[$0] ?? Samples() }
+    guard let slowest = result.slowest, slowest.event > 0 else { return (samples, result.slowest?.run) }
+    return (samples, try record(event: slowest.event, seed: slowest.run.seed, plan))
+  }
+
+  /// Plays a run again to follow one of its later events, since a recording follows only one.
+  private func record(event: Int, seed: UInt64, _ plan: ClusterPlan) throws -> RecordedRun? {
+    var plan = plan
+    plan.recordedEvent = event
+    let cluster = SimulatedCluster(plan, seed: seed)
+    _ = try scenario.measure(in: cluster)
+    return RecordedRun(cluster)
   }
 
   /// Estimates the part of a run that is done: by virtual time, or by how much of the cluster the members know.

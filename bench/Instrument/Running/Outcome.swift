@@ -18,8 +18,20 @@ struct Outcome: Sendable {
 
   /// A figure of a metric over all runs, also if the report leaves the metric out.
   func median(_ metric: Metric) -> String {
-    let byRun = runs.filter { $0.has(metric) }.map { $0.figures(of: metric).p50 }
-    return runs.reduce(into: Samples()) { $0.append($1) }.figures(of: metric).median(byRun: byRun).value
+    ChartTextFormatter.figure(runs.reduce(into: Samples()) { $0.append($1) }.figures(of: metric).p50, unit: metric.unit)
+  }
+
+  /// The phases of the median and of the worst event of all runs, followed by those of the updates amid faults.
+  var paths: [(title: String, phases: [Phase])] {
+    let events = runs.flatMap { zip($0.curves.map(\.completion), $0.phases) }
+    let noun = events.count == runs.count ? "run" : experiment.scenario.question.sample
+    return Self.paths(of: events, noun: noun) + Self.paths(of: runs.flatMap(\.updates), noun: "update")
+  }
+
+  private static func paths(of events: [(Double, [Phase])], noun: String) -> [(title: String, phases: [Phase])] {
+    let sorted = events.sorted { $0.0 < $1.0 }.map(\.1)
+    guard sorted.count > 1 else { return sorted.map { ("this \(noun)", $0) } }
+    return [("median \(noun)", sorted[(sorted.count - 1) / 2]), ("worst \(noun)", sorted[sorted.count - 1])]
   }
 
   var line: ChartLine { ChartLine(experiment.name, curves: Array(curves.joined())) }
@@ -28,7 +40,7 @@ struct Outcome: Sendable {
   var convergenceSentence: String {
     let (question, line) = (experiment.scenario.question, line)
     let count = curves.joined().count
-    let unit = count == curves.count ? "run" : "sample"
+    let unit = count == curves.count ? "run" : question.sample
     let falseDeaths = report.metrics[Metric.falseDeaths.name].flatMap(\.max).map { most in
       most == 0
         ? "; no healthy member was declared dead"
@@ -40,9 +52,7 @@ struct Outcome: Sendable {
         + "when the time limit is reached\(falseDeaths ?? "")."
     }
     func after(_ time: Double) -> String { ChartTextFormatter.figure(time, unit: "s") }
-    let ends = curves.map { run in Figures(of: run.map { $0.value(percent: 100) ?? .infinity }, unit: "s").p50 }
-    let estimate = Figures(of: [median], unit: "s").median(byRun: ends).value
-    var sentence = "All members \(question.knowledge) \(median == 0 ? "at" : "\(estimate) after") \(question.origin)"
+    var sentence = "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
     if let slowest = line.spread?.slowest {
       let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never finishes"
       sentence += " (median); the worst of \(ChartTextFormatter.count(count, unit)) \(worst)"
@@ -63,15 +73,8 @@ struct Outcome: Sendable {
   }
 }
 
-extension [Samples] {
-  /// The phases of the median and of the worst of these runs. With several events in a run, they explain the first.
-  var phases: [(title: String, phases: [Phase])] {
-    let sorted = sorted {
-      $0.curves.first?.value(percent: 100) ?? .infinity < $1.curves.first?.value(percent: 100) ?? .infinity
-    }
-    let event = contains { $0.curves.count > 1 } ? ", first event" : ""
-    guard count > 1 else { return map { ("this run\(event)", $0.phases) } }
-    return [("median run\(event)", sorted[(count - 1) / 2].phases), ("worst run\(event)", sorted[count - 1].phases)]
-  }
+extension ConvergenceCurve {
+  /// The time until all members knew; infinite if they never did.
+  var completion: Double { value(percent: 100) ?? .infinity }
 }
 #endif

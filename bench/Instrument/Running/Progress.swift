@@ -14,8 +14,28 @@ final class Progress: Sendable {
   /// The work that follows this experiment, as a multiple of the experiment's own.
   private let later: Double
   private let began = ContinuousClock.now
-  /// How much of each unfinished run is done, from 0 to 1, and the number of finished runs.
-  private let state = Mutex<(going: [Int: Double], finished: Int)>(([:], 0))
+  private let state = Mutex(State())
+
+  /// A run that is under way. Times are seconds since `began`, and shares go from 0 to 1.
+  private struct Run {
+    /// The first report of the run. Setting up the members has taken the time before it.
+    let first: (time: Double, share: Double)
+    var latest: (time: Double, share: Double)
+
+    /// When the run will end; nil while too little of it is done to tell.
+    var end: Double? {
+      let done = latest.share - first.share
+      guard done >= 0.1 else { return nil }
+      return latest.time + (latest.time - first.time) / done * (1 - latest.share)
+    }
+  }
+
+  private struct State {
+    var going: [Int: Run] = [:]
+    var finished = 0
+  }
+
+  private var elapsed: Double { (ContinuousClock.now - began) / .seconds(1) }
 
   init(label: String, runs: Int, later: Double = 0) {
     (self.label, self.runs, self.later) = (label, runs, later)
@@ -29,7 +49,8 @@ final class Progress: Sendable {
 
   /// - Parameter share: an estimate of the part of the run that is done.
   func advance(run: Int, to share: Double) {
-    state.withLock { $0.going[run] = min(0.95, share) }
+    let report = (time: elapsed, share: min(0.95, share))
+    state.withLock { $0.going[run, default: Run(first: report, latest: report)].latest = report }
     show()
   }
 
@@ -38,15 +59,22 @@ final class Progress: Sendable {
     show()
   }
 
+  /// Estimates the seconds that all runs take together; nil while that is not known.
+  private func total(by state: State, share: Double) -> Double? {
+    guard state.finished == 0 else { return elapsed / share }
+    let batches = (Double(runs) / Double(max(1, state.going.count))).rounded(.up)
+    return state.going.values.compactMap(\.end).max().map { $0 * batches }
+  }
+
   private func show() {
-    let (done, finished) = state.withLock { ($0.going.values.reduce(Double($0.finished), +), $0.finished) }
-    let (share, elapsed) = (done / Double(runs), (ContinuousClock.now - began) / .seconds(1))
-    var line = "\(label)\(finished) of \(ChartTextFormatter.count(runs, "run")) done, \(Int(share * 100)) %"
-    if elapsed >= 1, share >= 0.01 {
-      let left = elapsed * (1 - share + later) / share
+    let state = state.withLock { $0 }
+    let share = state.going.values.reduce(Double(state.finished)) { $0 + $1.latest.share } / Double(runs)
+    var line = "\(label)\(state.finished) of \(ChartTextFormatter.count(runs, "run")) done, \(Int(share * 100)) %"
+    if elapsed >= 1, let total = total(by: state, share: share) {
+      let left = max(0, total * (1 + later) - elapsed)
       line += ", about \(Self.text(left)) left"
       if elapsed >= 2, left > Self.longWait, !Self.hasAnnounced.exchange(true, ordering: .relaxed) {
-        Terminal.note("This takes about \(Self.text(left)) more.\(later > 0 ? " \(Self.interruptHint)" : "")")
+        Terminal.note("This takes about \(Self.text(left)) more.\(later > 0 && Children.hasLastWords ? " \(Self.interruptHint)" : "")")
       }
     }
     Terminal.progress(line)

@@ -61,7 +61,7 @@ struct Study: Sendable {
         try? present(outcomes, failures: failures + [note], check: check)
       }
     }
-    let work = experiments.map { Double($0.scenario.nodes * $0.scenario.runs) }
+    let work = experiments.map(\.work)
     for (place, experiment) in experiments.enumerated() {
       let label = isSweep ? "variant \(place + 1) of \(experiments.count): " : ""
       let later = work.dropFirst(place + 1).reduce(0, +) / work[place]
@@ -106,8 +106,8 @@ struct Study: Sendable {
       !givesAdvice
       ? []
       : isSweep
-        ? outcomes.enumerated().map { ("median of \(Chart.letter(ofLine: $0))", $1.runs.phases[0].phases) }
-        : outcomes[0].runs.phases
+        ? outcomes.enumerated().map { ("median of \(Chart.letter(ofLine: $0))", $1.paths[0].phases) }
+        : outcomes[0].paths
     if !outages.isEmpty, givesAdvice { show(outages.joined(separator: "\n") + "\n") }
     show(([chart.text, table] + [Phase.table(of: paths)].compactMap(\.self)).joined(separator: "\n\n") + "\n")
 
@@ -138,7 +138,7 @@ struct Study: Sendable {
           findings: [check?.sentence].compactMap(\.self) + (givesAdvice ? outages : []) + [finding] + remarks,
           chart: chart,
           command: words.withoutFiles.shellCommand)
-        page.figures = HTMLReportPage.Table("Figures", rows: rows)
+        page.figures = HTMLReportPage.Table("Figures", rows: MetricTitle.explain(rows))
         if !isSweep, let play = outcomes[0].runs[0].play {
           page.timeline = play.timeline(scenario.runs > 1 ? "Timeline of the first run" : "Timeline")
         }
@@ -146,7 +146,7 @@ struct Study: Sendable {
         outcomes[0].slowest?.illustrate(&page, scenario.question, runs: scenario.runs)
         if let terms { page.details.insert(HTMLReportPage.Table("Timeouts and traffic", rows: terms), at: 0) }
         if outcomes[0].curves[0].count > 1 {
-          page.runNote += " The tree follows the first of several events in the run."
+          page.runNote += " The tree follows its slowest \(scenario.question.sample)."
         }
         return page
       }, image: { chart.svg(subtitle: "\(title): \(setting)") },

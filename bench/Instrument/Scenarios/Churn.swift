@@ -58,9 +58,16 @@ struct Churn: BenchScenario {
     var samples = Samples()
     // While views differ, some members may still consider a victim alive, so there is no time at which all had declared
     // it dead.
-    for verdicts in victims.map(cluster.verdicts) {
+    for victim in victims {
+      let verdicts = cluster.verdicts(on: victim)
       samples.add(.deadEverywhere, settled == nil ? nil : verdicts.lastDead)
-      samples.add(ConvergenceCurve(times: settled == nil ? [] : verdicts.goneAfter, of: verdicts.goneAfter.count))
+      guard settled != nil else {
+        samples.add(ConvergenceCurve(times: [], of: verdicts.goneAfter.count))
+        continue
+      }
+      samples.add(
+        ConvergenceCurve(times: verdicts.goneAfter, of: verdicts.goneAfter.count),
+        phases: (cluster as? SimulatedCluster)?.phases(ofDeath: victim) ?? [])
     }
     samples.add(.falseDeaths, cluster.falseDeaths())
     samples.add(.timeToOneView, settled)

@@ -53,7 +53,7 @@ struct Disseminate: BenchScenario {
     let (nodes, others) = (cluster.plan.nodes, cluster.plan.nodes - 1)
     var samples = Samples()
     for spread in try cluster.spreads(limit: .seconds(60)) {
-      samples.add(spread: spread.learnedAfter, among: others)
+      samples.add(spread: spread.learnedAfter, among: others, phases: spread.phases)
       samples.add(.transmissionsPerMember, Double(spread.copies) / Double(others))
     }
     samples.add(.bytesPerMember, (Double(sent.bytes) - Double(rest.bytes)) / Double(nodes * count))

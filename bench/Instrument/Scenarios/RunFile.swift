@@ -14,26 +14,31 @@ struct RunFile: SimulatedScenario {
       The file has members, network, settings and faults, one to a line. Options override the file.
 
         members 50
+        servers 3
         zones 3
+        updates 20
         latency 2ms
         set detection.toleratedFreeze=3s
-        at 10s crash 30%
+        at 10s crash 30% of workers
         at 30s cut zone-1 for 20s
         at 90s pause coordinator for 12s
         at 2min restart all every 5s
 
       Faults are crash, kill, leave, start, restart, join, pause, freeze, "slow 80ms", cut, "lose 20%" and \
-      "delay 50ms". They hit named members, a zone, a region, a number or a share of random members, the coordinator, \
-      or all. A cut can be inbound, outbound, udp, tcp, rejecting, separately, or "from" other members. \
+      "delay 50ms". They hit named members, a zone, a region, servers, workers, a number or a share of random members \
+      or of such a group, the coordinator, or all. A cut can be inbound, outbound, udp, tcp, rejecting, separately, or "from" other members. \
       "repeat 5 every 10s" repeats a line. A file has at most 1 MiB, 5,000 members and 1,000 faults.
       Example: shoal-bench run incident.txt --set detection.toleratedFreeze=2s,5s --expect 'no_coordinator.max<=3s'
       """)
-  static let metrics: [Metric] = [.noCoordinator, .overlap, .wrongViews, .deaths, .failovers, .timeToOneView]
+  static let metrics: [Metric] = [
+    .noCoordinator, .overlap, .wrongViews, .deaths, .failovers, .timeToOneView, .t50, .t99, .t100, .meanTraffic,
+  ]
 
   @Argument(help: "The scenario.", transform: ScenarioFile.read)
   var file: ScenarioFile
 
   @OptionGroup var options: RunOptions
+  @OptionGroup var load: SteadyUpdates.Options
 
   /// Puts the options of a scenario's file before those of a command line of `run`, which so override them.
   static func withOptionsOfFile(_ words: [String]) throws -> [String] {
@@ -58,24 +63,39 @@ struct RunFile: SimulatedScenario {
   }
 
   func configure(_ configuration: inout ShoalCore.CoreConfiguration) {
-    guard let voters = try? cast.voters, !voters.isEmpty,
-      !options.settings.contains(where: { $0.text.hasPrefix("coordination.quorum=") })
+    guard let cast = try? cast, !options.settings.contains(where: { $0.text.hasPrefix("coordination.quorum=") })
     else { return }
-    configuration.coordination.quorum = .voters(voters)
+    if !cast.voters.isEmpty {
+      configuration.coordination.quorum = .voters(cast.voters)
+    } else if let servers = cast.servers, configuration.coordination.quorum == .none, !file.isReconstruction {
+      // An agent refuses to be a server without a quorum. A reconstruction has the real cluster's settings.
+      configuration.coordination.quorum = .expectedSize(min(servers.count, Quorum.seatLimit))
+    }
   }
 
   var question: Question {
     let length = (try? cast.length) ?? .zero
-    return .view("The faults of \(file.path)", since: "the end of the faults", length: length / .seconds(1) + 20)
+    let background = load.updates > 0 ? " amid \(ChartTextFormatter.count(load.updates, "update")) a second" : ""
+    return .view("The faults of \(file.path)\(background)", since: "the end of the faults", length: length / .seconds(1) + 20)
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {
-    let play = try ScenarioPlay(try cast, in: cluster)
-    try play.playFaults()
-    let time = cluster.timeToOneView(lasting: cluster.plan.configuration.calm, limit: SimulatedCluster.limit)
+    let (cast, calm) = (try cast, cluster.plan.configuration.calm)
+    let play = try ScenarioPlay(cast, in: cluster)
     var samples = Samples()
-    samples.add(.timeToOneView, cluster.world.admittedCount == 0 ? nil : time)
-    samples.add(cluster.viewCurve)
+    if load.updates > 0 {
+      let updates = SteadyUpdates(perSecond: load.updates, for: cast.length + calm, in: cluster)
+      try play.playFaults()
+      let (time, curve) = play.converge(amid: updates)
+      samples.add(.timeToOneView, time)
+      samples.add(curve)
+      updates.report(to: &samples)
+    } else {
+      try play.playFaults()
+      let time = cluster.timeToOneView(lasting: calm, limit: SimulatedCluster.limit)
+      samples.add(.timeToOneView, cluster.world.admittedCount == 0 ? nil : time)
+      samples.add(cluster.viewCurve)
+    }
     play.awaitCoordinator()
     let result = play.result
     samples.play = result

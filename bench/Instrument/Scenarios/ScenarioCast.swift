@@ -13,6 +13,8 @@ struct ScenarioCast {
   private(set) var names: [String]
   /// The new members of each step, by its place in the file.
   private(set) var joiners: [Int: [String]] = [:]
+  /// The members that are no workers; nil if the file names no servers.
+  private(set) var servers: [String]?
   private let topology: Topology?
   private var numbers: [String: Int]
 
@@ -28,13 +30,16 @@ struct ScenarioCast {
     where step.verb == .join {
       try add(joinersOf: step, at: place)
     }
+    if let (line, targets) = file.servers {
+      servers = try members(targets, line: line)
+      guard servers?.first == all.first else {
+        throw file.mistake("the oldest member starts the cluster, so \(names[0].prefix(80)) must be a server", in: line)
+      }
+    }
     guard try members(.names(file.voters.names), line: file.voters.line).count <= Quorum.seatLimit else {
       throw file.mistake("name at most \(Quorum.seatLimit) voters", in: file.voters.line)
     }
-    for (line, targets) in [file.servers, file.notEligible].compactMap(\.self) { _ = try members(targets, line: line) }
-    if let (line, servers) = file.servers, try members(servers, line: line).first != all.first {
-      throw file.mistake("the oldest member starts the cluster, so \(names[0].prefix(80)) must be a server", in: line)
-    }
+    if let (line, targets) = file.notEligible { _ = try members(targets, line: line) }
     for step in file.steps {
       if let peers = step.peers { _ = try count(of: peers, line: step.line) }
       guard try end(of: step) <= ScenarioFile.timeLimit else {
@@ -72,7 +77,7 @@ struct ScenarioCast {
   /// The time at which the last fault ends.
   var length: Duration { file.steps.compactMap { try? end(of: $0) }.max() ?? .zero }
 
-  /// The members with these names, or in these zones and regions; for a number, the first ones.
+  /// The members with these names, roles, zones or regions; for a number, the first ones.
   func members(_ targets: ScenarioStep.Targets, line: Int) throws -> [String] {
     switch targets {
     case .all: return all
@@ -80,6 +85,8 @@ struct ScenarioCast {
     case .count, .share: return Self.simulated(0..<(try count(of: targets, line: line)))
     case .names(let names):
       return Self.simulated(Set(try names.flatMap { try numbers(named: $0, line: line) }).sorted())
+    case .part(_, let names):
+      return Array(try members(.names(names), line: line).prefix(try count(of: targets, line: line)))
     }
   }
 
@@ -89,25 +96,41 @@ struct ScenarioCast {
       topology.map { $0.tags(at: $0.place(of: number)).values.contains(name) } == true
     }
     guard inside.isEmpty else { return inside }
+    if ["servers", "workers"].contains(name.lowercased()) { return try numbers(withRole: name.lowercased(), line: line) }
     let known = file.names.isEmpty ? "node-0 to node-\(founders - 1)" : ChartTextFormatter.names(file.names)
     throw file.mistake(
       "\(name.prefix(80)) is no member (\(known)), and no zone or region that the lines zones and regions make",
       in: line)
   }
 
-  func count(of targets: ScenarioStep.Targets, line: Int) throws -> Int {
-    let count =
-      switch targets {
-      case .all: names.count
-      case .coordinator: 1
-      case .share(let share): share > 0 && share <= 1 ? max(1, Int((share * Double(founders)).rounded())) : 0
-      case .count(let count): count
-      case .names: try members(targets, line: line).count
-      }
-    guard (1...names.count).contains(count) else {
-      throw file.mistake("give 1 to \(names.count) members, or up to 100%", in: line)
+  private func numbers(withRole role: String, line: Int) throws -> [Int] {
+    guard let servers = servers.map(Set.init) else {
+      throw file.mistake("the file has no \(role); add a line such as: servers 3", in: line)
     }
-    return count
+    let found = all.enumerated().filter { servers.contains($0.element) == (role == "servers") }.map(\.offset)
+    guard !found.isEmpty else { throw file.mistake("all members are servers, so there are no workers", in: line) }
+    return found
+  }
+
+  func count(of targets: ScenarioStep.Targets, line: Int) throws -> Int {
+    switch targets {
+    case .all: return names.count
+    case .coordinator: return 1
+    case .names: return try members(targets, line: line).count
+    case .share, .count: return try count(targets, among: names.count, founders: founders, line: line)
+    case .part(let amount, let names):
+      let group = try Set(names.flatMap { try numbers(named: $0, line: line) })
+      return try count(amount, among: group.count, founders: group.count { $0 < founders }, line: line)
+    }
+  }
+
+  /// Turns a share or a count into a number of members. A share counts only the members that are there from the start.
+  private func count(_ amount: ScenarioStep.Targets, among size: Int, founders: Int, line: Int) throws -> Int {
+    if case .count(let count) = amount, (1...size).contains(count) { return count }
+    if case .share(let share) = amount, share > 0, share <= 1 {
+      return max(1, Int((share * Double(founders)).rounded()))
+    }
+    throw file.mistake("give 1 to \(size) members, or up to 100%", in: line)
   }
 
   private func end(of step: ScenarioStep) throws -> Duration {

@@ -31,15 +31,16 @@ final class ScenarioPlay {
   private var idleLines: [Int] = []
   /// For each member that is down, the place of its fault in `faults`.
   private var down: [String: Int] = [:]
+  /// When each member last saw a member come, go or return, or be suspected.
+  private var lastChanges: [String: Duration] = [:]
+  private var lastChange = Duration.zero
 
   /// Forms the cluster.
   init(_ cast: ScenarioCast, in cluster: SimulatedCluster) throws {
     (self.cast, self.cluster, aliases) = (cast, cluster, cast.aliases)
     let isCoordinating = cluster.plan.configuration.coordination.isEnabled
     meter = OutageMeter(hasCoordination: isCoordinating)
-    if let (line, servers) = cast.file.servers {
-      world.workers = Set(cast.all).subtracting(try cast.members(servers, line: line))
-    }
+    if let servers = cast.servers { world.workers = Set(cast.all).subtracting(servers) }
     if let (line, targets) = cast.file.notEligible { world.notEligible = Set(try cast.members(targets, line: line)) }
     try cluster.form(over: .seconds(cast.founders))
     if isCoordinating { _ = world.run(until: \.hasOneCoordinator, limit: .seconds(60)) }
@@ -75,6 +76,23 @@ final class ScenarioPlay {
     world.run(to: start + cast.length)
   }
 
+  /// Lets time pass until the member lists have converged, while updates keep the members' records apart. Returns the
+  /// time until the last change of a list, and when each member had its last; nil and no member if that never comes.
+  func converge(amid updates: SteadyUpdates) -> (time: Duration?, curve: ConvergenceCurve) {
+    let (began, calm) = (world.now, cluster.plan.configuration.calm)
+    cluster.awaitViews(keepingCauses: true)
+    while world.now < max(began, lastChange) + calm, world.now < began + SimulatedCluster.limit {
+      world.run(to: max(began, lastChange) + calm)
+    }
+    updates.stop()
+    let isCalm = world.now >= lastChange + calm
+    guard isCalm, world.run(until: \.isOneView, limit: SimulatedCluster.limit) != nil else {
+      return (nil, ConvergenceCurve(times: [], of: world.admittedCount))
+    }
+    let times = world.admitted.map { max(.zero, (lastChanges[$0] ?? .zero) - began) }
+    return (times.max(), ConvergenceCurve(times: times, of: times.count))
+  }
+
   /// Lets time pass until a coordinator acts, if the real cluster was observed for longer.
   func awaitCoordinator() {
     guard let until = cast.file.observedUntil, cluster.plan.configuration.coordination.isEnabled else { return }
@@ -91,6 +109,12 @@ final class ScenarioPlay {
 
   private func note(_ event: MeshEvent, at node: String) {
     func isLatest(_ member: Member) -> Bool { world.node(named: member.name)?.id == member.id }
+    switch event {
+    case .admitted, .joined, .suspected, .recovered, .died, .left:
+      lastChanges[node] = world.now
+      lastChange = world.now
+    default: break
+    }
     switch event {
     case .admitted: note(.observes(true), at: node)
     case .coordinatorChanged(let reign): note(.follows(reign.map { alias($0.name) }), at: node)
@@ -125,12 +149,15 @@ final class ScenarioPlay {
   {
     let others = Set(others)
     func isOther(_ name: String) -> Bool { !others.contains(name) && world.node(named: name) != nil }
+    func pick(among group: [String]) throws -> [String] {
+      let candidates = group.filter { isOther($0) && canHit($0, by: step.verb) }
+      return cluster.pick(try cast.count(of: targets, line: step.line), among: candidates)
+    }
     switch targets {
     case .all, .names: return try cast.members(targets, line: step.line).filter(isOther)
     case .coordinator: return world.coordinators.filter(isOther)
-    case .share, .count:
-      let candidates = cast.all.filter { isOther($0) && canHit($0, by: step.verb) }
-      return cluster.pick(try cast.count(of: targets, line: step.line), among: candidates)
+    case .share, .count: return try pick(among: cast.all)
+    case .part(_, let names): return try pick(among: cast.members(.names(names), line: step.line))
     }
   }
 

@@ -16,7 +16,7 @@ struct AdviseCommand: ParsableCommand {
       Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02 --quorum 3
       """)
 
-  @Option(parsing: .unconditional, help: "How many nodes: one number, since advise compares settings only.")
+  @Option(name: [.long, .customLong("members")], parsing: .unconditional, help: "How many members: one number, since advise compares settings only.")
   var nodes = 100
 
   @OptionGroup var network: NetworkOptions
@@ -153,9 +153,12 @@ struct AdviseCommand: ParsableCommand {
       "Settings for \(ChartTextFormatter.count(nodes, "simulated member")): \(facts.joined(separator: ", "))\n")
     var rows = [["setting", "no coordinator", "±", "detection", "±", "worst", "false deaths", "idle traffic"]]
     var (results, failures) = ([Result](), [StepFailure]())
+    let work = try candidates.map { try experiment($0).work }
     for (place, candidate) in candidates.enumerated() {
       do {
-        let report = try experiment(candidate).run(label: "setting \(place + 1) of \(candidates.count): ")
+        let later = work.dropFirst(place + 1).reduce(0, +) / work[place]
+        let label = "setting \(place + 1) of \(candidates.count): "
+        let report = try experiment(candidate).play(label: label, later: later).report
         let (result, detection) = (Result(candidate: candidate, report: report), report.figures(.deadEverywhere))
         results.append(result)
         let medians = [Metric.noCoordinator, .deadEverywhere].map(result.median).flatMap {
