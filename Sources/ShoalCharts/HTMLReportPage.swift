@@ -18,8 +18,8 @@ package struct HTMLReportPage: Sendable {
   private let findings: [String]
   private let chart: Chart?
   private let command: String
-  /// The figures, shown below the chart.
-  package var figures: Table?
+  /// The main tables, shown below the chart.
+  package var tables: [Table] = []
   package var timeline: Timeline?
   package var waterfalls: [Waterfall] = []
   /// Says which run the pictures and `details` are about.
@@ -50,7 +50,7 @@ package struct HTMLReportPage: Sendable {
       "title": ChartTextFormatter.markup(title), "setting": ChartTextFormatter.markup(setting),
       "command": ChartTextFormatter.markup(command),
       "findings": findings.map { "<p>\(ChartTextFormatter.markup($0))</p>" }.joined(separator: "\n"),
-      "timeline": timeline?.html ?? "", "chart": chart?.svg() ?? "", "figures": figures.map(Self.html) ?? "",
+      "timeline": timeline?.html ?? "", "chart": chart?.svg() ?? "", "figures": tables.map(Self.html).joined(),
       "run": ChartTextFormatter.markup(runNote),
       "waterfalls": waterfalls.map(\.html).joined(),
       "details": details.map(Self.html).joined(), "data": data,

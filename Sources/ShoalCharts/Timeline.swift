@@ -2,12 +2,14 @@
 package struct Timeline: Sendable {
   package struct Bar: Sendable {
     package enum Style: String, Sendable, CaseIterable {
-      case term, fault, outage, doubt, death
+      case term, slow, planned, fault, outage, doubt, death
 
       var legend: String {
         switch self {
         case .term: "acting coordinator"
-        case .fault: "fault"
+        case .slow: "slow process"
+        case .planned: "planned stop or restart"
+        case .fault: "failure"
         case .outage: "no coordinator"
         case .doubt: "two coordinators, or wrong member lists"
         case .death: "declared dead"
@@ -53,7 +55,9 @@ package struct Timeline: Sendable {
     }
     let markup = ChartTextFormatter.markup
     let rows = lanes.map { label, bars in
-      let shown = bars.filter { $0.end >= times.lowerBound && $0.start <= times.upperBound }.map { bar in
+      // Later bars cover earlier ones, and slowness must not hide a failure.
+      let layered = bars.filter { $0.style == .slow } + bars.filter { $0.style != .slow }
+      let shown = layered.filter { $0.end >= times.lowerBound && $0.start <= times.upperBound }.map { bar in
         let place = "left:\(percent(bar.start))%;width:\(percent(bar.end) - percent(bar.start))%"
         // A character takes about a hundredth of a lane. The tooltip has what does not fit.
         let room = Int(percent(bar.end) - percent(bar.start)) - 1

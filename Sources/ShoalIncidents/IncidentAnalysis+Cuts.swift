@@ -56,7 +56,7 @@ extension IncidentAnalysis {
           cut.misses.contains(where: \.isDeath)
             || deaths[cut.name]?.contains { cut.start <= $0.start && $0.start <= cut.end && $0.isWitnessed } == true
         }
-        if isBeyondChance(group, died: died) { add(group) }
+        if isBeyondChance(group, died: died) { add(group, isOnlyBlamed: blamed.count == 1) }
       }
     }
   }
@@ -205,7 +205,8 @@ extension IncidentAnalysis {
     return died || failed >= max(group.count, loss > 0 ? 3 : 2) && length >= period
   }
 
-  private mutating func add(_ group: [Cut]) {
+  /// - Parameter isOnlyBlamed: whether no other member was cut off at that time, whose packets it could have heard.
+  private mutating func add(_ group: [Cut], isOnlyBlamed: Bool) {
     let (names, misses) = (group.map(\.name).sorted(), group.flatMap(\.misses))
     // Some members may have missed each other before, for another cause.
     let (start, end) = (group[(group.count - 1) / 3].start, group.map(\.end).min())
@@ -218,7 +219,7 @@ extension IncidentAnalysis {
       return causes.append(IncidentCause(.unknown, names, start, end, as: "cut", evidence: evidence))
     }
     var details = group[0].details + (isAlone && names.count > 1 ? [.separately] : [])
-    if details.isEmpty, group.count == 1, group[0].keptHearing { details = [.outbound] }
+    if details.isEmpty, isOnlyBlamed, group[0].keptHearing { details = [.outbound] }
     let finding =
       details.contains(.inbound)
       ? "the others heard \(object), but \(subject) did not hear them"

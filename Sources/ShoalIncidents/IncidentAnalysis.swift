@@ -23,11 +23,14 @@ struct IncidentAnalysis {
       explainLateness(of: history)
     }
     explainEndedProcesses()
+    explainDelay()
     explainLoss()
     explainBlockedUDP()
     explainCuts()
     explainDetours()
+    addFindings()
     mergeCauses()
+    addEmptyPools()
   }
 
   /// When a fault began that a probe first met at `time`. The next probe comes after half an interval on average.
@@ -36,6 +39,19 @@ struct IncidentAnalysis {
   func observations(_ kind: MemberObservation.Kind) -> [(observer: String, seen: MemberObservation)] {
     histories.flatMap { history in history.observations.filter { $0.kind == kind }.map { (history.name, $0) } }
       .sorted { $0.1.time < $1.1.time }
+  }
+
+  /// When a new process took a member's name, from a time on; nil if none did.
+  func restart(of name: String, after time: Double) -> Double? {
+    causes.lazy.filter { $0.kind == .restart && $0.start >= time && $0.members == [name] }.map(\.start).min()
+  }
+
+  /// The times in which the other members could not reach a member, because it was down, stalled or cut off.
+  func absences(of name: String) -> [(cause: IncidentCause, times: ClosedRange<Double>)] {
+    causes.filter { ($0.endsProcess || $0.isAbsence) && $0.members.contains(name) }.map { cause in
+      let end = cause.endsProcess ? restart(of: name, after: cause.start) : cause.end
+      return (cause, cause.start...(end ?? .infinity))
+    }
   }
 
   /// Sorts the causes by time, makes one of those that hit several members alike, and names their zone.
@@ -71,10 +87,33 @@ extension IncidentRecord {
     settings.first { $0.hasPrefix("\(name)=") }?.dropFirst(name.count + 1)
   }
 
+  /// The value of a setting in seconds; nil for the default.
+  func seconds(of name: String) -> Double? {
+    setting(name).flatMap { Double($0.dropLast()) }.flatMap { (0.001...3_600).contains($0) ? $0 : nil }
+  }
+
   /// The probe interval in seconds.
-  package var probeInterval: Double {
-    let given = setting("detection.probeInterval").flatMap { Double($0.dropLast()) }
-    return given.flatMap { (0.001...3_600).contains($0) ? $0 : nil } ?? 1
+  package var probeInterval: Double { seconds(of: "detection.probeInterval") ?? 1 }
+
+  /// The number of voters; 0 without a quorum.
+  var voterCount: Int {
+    setting("coordination.quorum").flatMap { Int($0.trimmingPrefix("expectedSize:")) } ?? voters.count
+  }
+
+  /// Whether a member that has answered holds a term under a quorum. It then reaches a majority of the voters.
+  var holdsQuorum: Bool {
+    voterCount > 0
+      && histories.contains { history in
+        let latest = history.observations.last { $0.kind == .coordinator }
+        return (latest.map(\.name) ?? history.coordinator) == history.name
+      }
+  }
+
+  /// The names of the workers.
+  var workers: Set<String> {
+    let known = processes ?? []
+    let seen = allHistories.flatMap(\.observations).filter { $0.isWorker == true }.compactMap(\.name)
+    return Set(seen).subtracting(known.map(\.name)).union(known.filter { $0.role == "worker" }.map(\.name))
   }
 
   /// The time from which on at least one member's history is complete.

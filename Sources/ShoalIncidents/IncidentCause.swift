@@ -16,6 +16,14 @@ package struct IncidentCause: Codable, Sendable, Hashable {
     case udp, tcp
     /// The process ran late all the time, as under a CPU limit.
     case slow
+    /// With the kind `loss`: packets were late, and not lost.
+    case delay
+    /// With the kind `unknown`: the members could not write to their disks, or their health checks failed.
+    case disk, check
+    /// With the kind `unknown`: no member of a pool could serve.
+    case pool
+    /// With the kind `unknown`: the members had another key, cluster name or protocol version than the others.
+    case mismatch
     /// A detail of a later release.
     case other
 
@@ -34,6 +42,10 @@ package struct IncidentCause: Codable, Sendable, Hashable {
   package var details: [Detail]?
   /// The zone whose members are exactly the affected ones.
   package var zone: String?
+  /// For an empty pool: the value of its members' tag `role`.
+  package var pool: String?
+  /// Whether the cause was in effect while users could notice an outage; nil if the outage is not known.
+  package var overlapsOutage: Bool?
 
   init(
     _ kind: Kind, _ members: [String], _ start: Double, _ end: Double? = nil, as fault: String,
@@ -50,6 +62,12 @@ package struct IncidentCause: Codable, Sendable, Hashable {
   /// Whether the cause is the end of a process.
   package var endsProcess: Bool { ["kill", "crash", "leave"].contains(fault) }
 
+  /// Whether the cause is a graceful leave, or the start of a new process.
+  package var isPlanned: Bool { kind == .leave || kind == .restart }
+
+  /// Whether members have reported the cause themselves, so that it is no estimate.
+  package var isFinding: Bool { [.disk, .check, .mismatch].contains(where: has) }
+
   /// Whether the cause happens in a moment.
   package var isMoment: Bool { endsProcess || kind == .restart }
 
@@ -62,7 +80,7 @@ package struct IncidentCause: Codable, Sendable, Hashable {
   /// harmless only because of them becomes one without an effect.
   var withPlainFault: IncidentCause {
     var cause = self
-    if fault.isEmpty || [.link, .udp, .tcp, .slow].contains(where: has) {
+    if fault.isEmpty || [.link, .udp, .tcp, .slow, .disk].contains(where: has) {
       cause.fault = "lose 0%"
     } else if fault == "cut", members.isEmpty {
       cause.fault = "cut all"

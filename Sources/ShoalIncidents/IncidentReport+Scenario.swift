@@ -2,11 +2,11 @@ import ShoalCharts
 import ShoalCore
 
 extension IncidentReport {
-  /// Seconds that a picture or a replay shows before the first cause.
+  /// Seconds that a picture or a replay shows before the first fault.
   package static let lead = 5.0
 
   /// The time of the report at which pictures and replays begin.
-  package var origin: Double { causes.first.map { $0.start - Self.lead } ?? 0 }
+  package var origin: Double { (causes.first { !$0.fault.isEmpty } ?? causes.first).map { $0.start - Self.lead } ?? 0 }
 
   /// Whether a replay would have a fault to play.
   package var hasFaults: Bool { causes.contains { !$0.fault.isEmpty } }
@@ -22,10 +22,8 @@ extension IncidentReport {
       }.joined()
     }
     func time(_ seconds: Double) -> String { "\(ChartTextFormatter.plain((seconds * 10).rounded() / 10))s" }
-    func named(_ role: String) -> Set<String> { Set((record.processes ?? []).filter { $0.role == role }.map(\.name)) }
-    let seenWorkers = record.allHistories.flatMap(\.observations).filter { $0.isWorker == true }.compactMap(\.name)
-    let workers = named("worker").union(Set(seenWorkers).subtracting((record.processes ?? []).map(\.name)))
-    let barred = named("notEligible")
+    let workers = record.workers
+    let barred = Set((record.processes ?? []).filter { $0.role == "notEligible" }.map(\.name))
     var lines = [
       "reconstruction", "members\(words(names.filter { !workers.contains($0) } + names.filter(workers.contains)))",
     ]
@@ -40,12 +38,13 @@ extension IncidentReport {
       ["latency \(Int(latency * 1e6))us", "jitter \(Int(latency * 2e5))us"] + record.settings.map { "set \(plain($0))" }
     if let outage {
       lines += [
-        "observed no-coordinator \(time(outage.withoutCoordinator.seconds))", "observed deaths\(words(outage.dead))",
+        "observed no-coordinator \(time(outage.withoutCoordinator.seconds))", "observed no-term \(time(outage.withoutTerm.seconds))",
+        "observed deaths\(words(outage.dead))",
         "observed failovers \(outage.failovers.count)", "observed until \(time(until - origin))",
       ]
     }
     for cause in causes {
-      let comment = "# \(cause.kind.rawValue): \(cause.evidence)"
+      let comment = "# \(cause.title): \(cause.evidence)"
       guard !cause.fault.isEmpty else {
         lines.append("# Not played:\(words(cause.members)) at \(time(cause.start - origin))  \(comment)")
         continue
@@ -53,7 +52,7 @@ extension IncidentReport {
       let ends =
         cause.has(.link)
         ? "\(words(cause.members.prefix(1))) from\(words(cause.members.suffix(1)))" : words(cause.members)
-      let details = (cause.details ?? []).filter { ![.link, .slow, .other].contains($0) }.map { " \($0.rawValue)" }
+      let details = (cause.details ?? []).filter { ![.link, .slow, .delay, .disk, .other].contains($0) }.map { " \($0.rawValue)" }
         .joined()
       let length = cause.end.map { " for \(time(max(0.1, $0 - cause.start)))" } ?? ""
       lines.append(

@@ -10,8 +10,10 @@ package struct IncidentReport: Codable, Sendable, Hashable {
   /// The names of the members of that time: the coordinators in their order, then the others by seniority.
   package private(set) var names: [String] = []
   package private(set) var causes: [IncidentCause]
-  /// Nil if the reporting member reaches no majority, whose view is then not known.
+  /// Nil if the reporting member reaches neither a quorum nor most members, whose view is then not known.
   package private(set) var outage: OutageReport?
+  /// The times without a coordinator that no cause explains.
+  package private(set) var unexplained: [OutageReport.Span] = []
   /// The members that may still run, but could not be asked.
   package private(set) var unreached: [String]
   /// The end of the time that `causes` and `outage` cover.
@@ -41,7 +43,8 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     }
     self.unreached = unreached.sorted()
     let others = (record.processes ?? []).filter(\.isLiving).map(\.name) + record.missing.map(\.name)
-    if unreached.count < Set(record.histories.map(\.name) + others).subtracting(unreached).count {
+    let reached = Set(record.histories.map(\.name) + others).subtracting(unreached)
+    if record.holdsQuorum || unreached.count < reached.count {
       outage = measureOutage()
       addUnexplained()
     } else {
@@ -49,7 +52,16 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     }
     causes = causes.filter { $0.start <= self.until }.sorted { $0.start < $1.start }
     outage?.cut(at: self.until)
+    if let outage {
+      let related = OutageCauses(causes, of: outage, in: record)
+      (causes, unexplained) = (related.marked, related.unexplained)
+    }
     listMembers()
+  }
+
+  /// The cause that a reader should look at first; nil if no fault was recorded.
+  package var mainCause: IncidentCause? {
+    OutageCauses(causes, of: outage ?? OutageReport(), in: record).main.map { causes[$0] }
   }
 
   /// All observations in the order of their times, each with its observer.
@@ -140,9 +152,11 @@ package struct IncidentReport: Codable, Sendable, Hashable {
         "; on their return, their verdicts made a majority hold \(names.count) of the others dead"
     }
     for gap in record.missing where gap.reason == .noAnswer {
-      guard !causes.contains(where: { $0.members.contains(gap.name) && ($0.endsProcess || $0.end == nil) }) else {
-        continue
+      let isExplained = causes.contains { cause in
+        let goesOn = cause.end == nil && !cause.isFinding && !cause.has(.pool)
+        return cause.members.contains(gap.name) && (cause.endsProcess || goesOn)
       }
+      guard !isExplained else { continue }
       let evidence =
         "no member misses it, but it did not answer this question; TCP or large packets may not reach it"
       causes.append(IncidentCause(.unknown, [gap.name], record.seconds, as: "", evidence: evidence))
@@ -153,7 +167,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
   private mutating func blameOwnSide(since episode: Double) {
     let own = record.histories.map(\.name)
     func isCurrent(_ cause: IncidentCause) -> Bool {
-      cause.end == nil && cause.start >= episode
+      cause.end == nil && cause.start >= episode && !cause.isFinding
         && (cause.kind == .unknown || cause.kind == .partition && cause.isAbsence)
     }
     guard let start = causes.filter(isCurrent).map(\.start).min() else { return }
@@ -181,7 +195,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
 
   // MARK: JSON
 
-  private enum Key: String, CodingKey { case names, causes, outage, unreached, until, deaths, failovers }
+  private enum Key: String, CodingKey { case names, causes, outage, unexplained, unreached, until, deaths, failovers }
 
   /// Reads the record of a report or of `Mesh.incidentRecord`, also of release 0.5, and analyses it anew.
   package init(from decoder: any Decoder) throws {
@@ -195,6 +209,7 @@ package struct IncidentReport: Codable, Sendable, Hashable {
     try container.encode(names, forKey: .names)
     try container.encode(causes.map(\.withPlainFault), forKey: .causes)
     try container.encodeIfPresent(outage, forKey: .outage)
+    try container.encode(unexplained, forKey: .unexplained)
     try container.encode(unreached, forKey: .unreached)
     try container.encode(until, forKey: .until)
     try container.encode(deaths, forKey: .deaths)

@@ -96,7 +96,7 @@ package struct OutageMeter {
     var meter = self
     meter.measure(until: end)
     var outage = meter.outage
-    for spans in [\OutageReport.withoutCoordinator, \.withTwoCoordinators, \.wrongViews, \.terms] {
+    for spans in [\OutageReport.withoutCoordinator, \.withoutTerm, \.withTwoCoordinators, \.wrongViews, \.terms] {
       outage[keyPath: spans].removeAll { $0.end - $0.start < Self.shortestSpan }
     }
     return outage
@@ -156,6 +156,8 @@ package struct OutageMeter {
     } else if hasCoordination, !isForming {
       extend(&outage.withoutCoordinator)
     }
+    let hasTerm = !claimants.isEmpty || allFollowers.values.contains { 2 * $0 > observerCount }
+    if hasCoordination, !isForming, !hasTerm { extend(&outage.withoutTerm) }
     if claimants.count > 1 { extend(&outage.withTwoCoordinators) }
     guard countedCount > 0 else { return }
     let isStale = unreachable.contains { 2 * goneCounts[$0, default: 0] <= countedCount }

@@ -8,9 +8,10 @@ extension OutageReport {
     package let start: Double
     package var end: Double?
     package let text: String
+    let style: Timeline.Bar.Style
 
-    package init(_ text: String, members: [String], start: Double, end: Double?) {
-      (self.text, self.members, self.start, self.end) = (text, members, start, end)
+    package init(_ text: String, style: Timeline.Bar.Style, members: [String], start: Double, end: Double?) {
+      (self.text, self.style, self.members, self.start, self.end) = (text, style, members, start, end)
     }
   }
 
@@ -48,7 +49,7 @@ extension OutageReport {
     }
     var groups: [String: [String]] = [:]
     for fault in faults {
-      let bar = Timeline.Bar(.fault, fault.start, fault.end ?? span.upperBound, fault.text)
+      let bar = Timeline.Bar(fault.style, fault.start, fault.end ?? span.upperBound, fault.text)
       guard (1...Self.largestLaneGroup).contains(fault.members.count) else {
         for name in fault.members { groups[name] = fault.members }
         add(bar, to: fault.members)
@@ -71,9 +72,20 @@ extension OutageSummary {
     return "\(ChartTextFormatter.tenths(secondsWithoutCoordinator)) without a coordinator, "
       + "\(ChartTextFormatter.count(failovers, "failover")), and \(deaths)"
   }
+
+  /// `text`, preceded by the time without a term.
+  package var textWithTerms: String { "\(ChartTextFormatter.tenths(secondsWithoutTerm ?? 0)) without a term, \(text)" }
 }
 
 extension IncidentCause {
+  /// The details that stand for a cause of their own.
+  private static let names: [Detail: String] = [
+    .delay: "slow link", .disk: "failing disk", .check: "failed check", .pool: "empty pool", .mismatch: "mismatch",
+  ]
+
+  /// How a timeline shows the cause.
+  package var style: Timeline.Bar.Style { isPlanned ? .planned : has(.slow) ? .slow : .fault }
+
   /// The kind with its details, as in `partition (inbound)`.
   package var title: String {
     let words = (details ?? []).compactMap { detail -> String? in
@@ -84,9 +96,10 @@ extension IncidentCause {
       case .udp: "only UDP"
       case .tcp: "only TCP"
       case .slow: "slow"
-      case .other: nil
+      case .delay, .disk, .check, .pool, .mismatch, .other: nil
       }
     }
-    return kind.rawValue + (words.isEmpty ? "" : " (\(words.joined(separator: ", ")))")
+    let name = details?.lazy.compactMap { Self.names[$0] }.first ?? kind.rawValue
+    return name + (words.isEmpty ? "" : " (\(words.joined(separator: ", ")))")
   }
 }

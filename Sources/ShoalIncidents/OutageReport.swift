@@ -14,6 +14,9 @@ package struct OutageReport: Codable, Sendable, Hashable {
 
   /// The times in which no reachable member was followed as coordinator by most reachable members.
   package var withoutCoordinator: [Span] = []
+  /// The times in which no running member held a term, and most members followed none. Unlike `withoutCoordinator`,
+  /// this needs no estimate of who could reach whom.
+  package var withoutTerm: [Span] = []
   /// The times in which several running members took themselves for the coordinator.
   package var withTwoCoordinators: [Span] = []
   /// The times in which most reachable members listed an unreachable member as living, or a reachable one as dead.
@@ -35,7 +38,7 @@ package struct OutageReport: Codable, Sendable, Hashable {
 
   /// Drops all that comes after a time.
   package mutating func cut(at end: Double) {
-    for spans in [\OutageReport.withoutCoordinator, \.withTwoCoordinators, \.wrongViews, \.terms] {
+    for spans in [\OutageReport.withoutCoordinator, \.withoutTerm, \.withTwoCoordinators, \.wrongViews, \.terms] {
       self[keyPath: spans] = self[keyPath: spans].filter { $0.start < end }.map {
         Span(start: $0.start, end: min(end, $0.end), name: $0.name)
       }
@@ -53,18 +56,28 @@ package struct OutageSummary: Sendable, Hashable {
   package var dead: Set<String> = []
   package var failovers = 0
   package var secondsWithoutCoordinator = 0.0
+  /// Nil for a scenario of release 0.6, which does not tell.
+  package var secondsWithoutTerm: Double?
 
   package init() {}
 
   package init(_ outage: OutageReport) {
     (dead, failovers) = (Set(outage.dead), outage.failovers.count)
     secondsWithoutCoordinator = outage.withoutCoordinator.seconds
+    secondsWithoutTerm = outage.withoutTerm.seconds
   }
 
   /// Whether the deaths and failovers are equal, and the times differ by at most a fifth or one second, plus `slack`.
   package func matches(_ real: OutageSummary, slack: Double = 0) -> Bool {
-    let tolerance = max(1, real.secondsWithoutCoordinator / 5) + slack
-    return dead == real.dead && failovers == real.failovers
-      && abs(secondsWithoutCoordinator - real.secondsWithoutCoordinator) <= tolerance
+    dead == real.dead && failovers == real.failovers && matchesTerms(real, slack: slack)
+      && abs(secondsWithoutCoordinator - real.secondsWithoutCoordinator) <= real.tolerance + slack
   }
+
+  /// Whether the times without a term are alike, as far as they are known.
+  package func matchesTerms(_ real: OutageSummary, slack: Double = 0) -> Bool {
+    guard let own = secondsWithoutTerm, let recorded = real.secondsWithoutTerm else { return true }
+    return abs(own - recorded) <= real.tolerance + slack
+  }
+
+  private var tolerance: Double { max(1, secondsWithoutCoordinator / 5) }
 }

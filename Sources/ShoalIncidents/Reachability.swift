@@ -73,7 +73,8 @@ struct Reachability {
     (miss.isWitnessed, miss.isAnswered) = (seen.witnesses ?? 0 > 0, seen.isAnswered == true)
     let ended = seen.time + (seen.endedAfter ?? .infinity)
     // Without a suspicion, the observer may not probe the subject again for minutes.
-    let verdict = verdicts.first { $0.start <= last + 3 * period && $0.end > last }
+    // On a busy machine, a suspicion follows its probe by several periods.
+    let verdict = verdicts.first { $0.start <= max(last + 3 * period, min(ended, last + 6 * period)) && $0.end > last }
     let bound = verdict?.end ?? last + 2 * period
     miss.isAnswered = miss.isAnswered && ended <= bound + period
     miss.end = max(last, miss.isAnswered ? ended : verdict == nil ? min(ended, bound) : bound)

@@ -32,6 +32,7 @@ extension EngineDriver {
 
   private func reject(_ member: Member?, at endpoint: Endpoint, for failure: StreamFailure) {
     guard let mismatch = failure.mismatch else { return }
+    observations.noteRejection(at: endpoint, differing: mismatch, time: runtime.monotonic, of: engine)
     var metadata: Logger.Metadata = ["differs": "\(mismatch)", "address": "\(endpoint)"]
     if let member {
       metadata["name"] = "\(member.name)"

@@ -1222,6 +1222,7 @@ components:
         until: {type: number, description: The end of the time that the outage and the causes cover.}
         reporter: {type: string, description: The member that has asked the others.}
         outage: {$ref: "#/components/schemas/Outage"}
+        unexplained: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: The times without a coordinator that no cause explains.}
         unreached: {type: array, items: {type: string}, description: "The members that may run, but could not be asked."}
         causes: {type: array, items: {$ref: "#/components/schemas/Cause"}}
         processes: {type: array, items: {$ref: "#/components/schemas/IncidentProcess"}, description: Oldest first.}
@@ -1236,10 +1237,11 @@ components:
         missing: {type: array, items: {$ref: "#/components/schemas/Absentee"}, description: The members whose observations are missing.}
     Outage:
       type: object
-      description: Absent if the agent reaches no majority.
+      description: Absent if the agent reaches neither a quorum nor most members.
       required: [withoutCoordinator, withTwoCoordinators, wrongViews, terms, deaths, failovers]
       properties:
         withoutCoordinator: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}}
+        withoutTerm: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: "When no member held a term, by the members' own records."}
         withTwoCoordinators: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}}
         wrongViews: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: When most member lists were wrong.}
         terms: {type: array, items: {$ref: "#/components/schemas/OutageSpan"}, description: When a coordinator acted.}
@@ -1268,6 +1270,7 @@ components:
         since: {type: number, description: Since when it has its status.}
         zone: {type: string}
         role: {type: string, description: worker or notEligible.}
+        pool: {type: string, description: Its tag role.}
     Cause:
       type: object
       required: [kind, members, start, evidence, fault]
@@ -1278,8 +1281,10 @@ components:
         end: {type: number}
         evidence: {type: string}
         fault: {type: string, description: "The nearest fault of shoal-bench run that needs no details; lose 0% if there is none."}
-        details: {type: array, items: {type: string}, description: "Of inbound, outbound, rejecting, separately, link, udp, tcp and slow."}
+        details: {type: array, items: {type: string}, description: "Of inbound, outbound, rejecting, separately, link, udp, tcp, slow, delay, disk, check, pool and mismatch."}
         zone: {type: string, description: The zone that has exactly these members.}
+        pool: {type: string, description: The tag role of an empty pool.}
+        overlapsOutage: {type: boolean, description: Whether it was in effect while users could notice an outage.}
     Observations:
       type: object
       description: What one member has seen.
@@ -1299,15 +1304,16 @@ components:
       required: [time, kind, roundTrip]
       properties:
         time: {type: number}
-        kind: {type: string, description: "suspected, cleared, died, left, replaced, coordinator, isolated, stalled, lostPings, restarted, late, missed, bypassed, heard, silence, withoutUDP, withoutTCP or other."}
+        kind: {type: string, description: "suspected, cleared, died, left, replaced, coordinator, isolated, stalled, lostPings, restarted, late, missed, bypassed, heard, silence, withoutUDP, withoutTCP, slowAnswers, diskFailed, checkFailed, starting, rejected or other."}
         name: {type: string, description: The member that it is about.}
         id: {type: string}
         isWorker: {type: boolean, description: True if that member is a worker.}
         paths: {type: integer}
         witnesses: {type: integer}
         seconds: {type: number, description: The length.}
-        count: {type: integer, description: "The number of lost pings, late timers or probes."}
-        endedAfter: {type: number, description: The seconds until failed probes or detours were over.}
+        count: {type: integer, description: "The number of lost pings, slow answers, late timers or probes."}
+        endedAfter: {type: number, description: The seconds until a fault was over.}
+        differs: {type: string, description: What a rejected peer differs in.}
         isAnswered: {type: boolean, description: True if an answer has ended the failed probes.}
         losses: {type: array, items: {$ref: "#/components/schemas/LostPing"}}
         roundTrip: {type: number}
@@ -1317,6 +1323,7 @@ components:
       properties:
         name: {type: string, description: The target.}
         after: {type: number, description: Seconds since the time of the observation.}
+        seconds: {type: number, description: How long a slow answer took.}
     Absentee:
       type: object
       required: [name, reason]

@@ -69,7 +69,8 @@ struct IncidentRenderer {
       Self.first(events.map { "\(TerminalText.line($0.name)) at \(moment($0.time))" })
     }
     let vacancy = sentence("There was no acting coordinator", outage.withoutCoordinator)
-    return (vacancy.isEmpty && !outage.terms.isEmpty ? ["A coordinator acted all the time."] : vacancy)
+    return (vacancy.isEmpty && !outage.terms.isEmpty ? ["A coordinator acted all the time."] : vacancy) + keptTerm
+      + sentence("Nothing in the records explains the lack of a coordinator", report.unexplained)
       + sentence("There were two coordinators", outage.withTwoCoordinators)
       + sentence("Most member lists were wrong", outage.wrongViews) + [
         outage.deaths.isEmpty
@@ -78,6 +79,14 @@ struct IncidentRenderer {
           ? "There was no failover."
           : "\(ChartTextFormatter.count(outage.failovers.count, "failover")), to \(events(outage.failovers)).",
       ]
+  }
+
+  /// Says so if the time without an acting coordinator was neither a lost quorum nor an election.
+  private var keptTerm: [String] {
+    guard let outage = report.outage, !outage.withoutCoordinator.isEmpty, outage.withoutTerm.isEmpty,
+      outage.failovers.isEmpty, outage.withTwoCoordinators.isEmpty, let name = outage.terms.first?.name
+    else { return [] }
+    return ["\(TerminalText.line(name)) kept its term meanwhile, but most members could not reach it."]
   }
 
   /// Says whose observations are missing.
@@ -109,21 +118,33 @@ struct IncidentRenderer {
     report.causes.reduce(into: []) { series, cause in
       let place = series.lastIndex { repeats in
         guard let last = repeats.last else { return false }
-        return (last.title, last.members) == (cause.title, cause.members)
+        return (last.title, last.members, last.pool) == (cause.title, cause.members, cause.pool)
+          && last.overlapsOutage == cause.overlapsOutage
           && cause.start - (last.end ?? last.start) <= Self.repeatGap
       }
       if let place { series[place].append(cause) } else { series.append([cause]) }
     }
   }
 
+  /// The causes that overlap the outage, and then the others. If none overlaps it, all count as likely.
+  private var sections: [(title: String, causes: [[IncidentCause]])] {
+    let all = foldedCauses
+    let hasLikely = !report.unexplained.isEmpty || all.contains { $0[0].overlapsOutage == true }
+    let likely = all.filter { !hasLikely || $0[0].overlapsOutage == true }
+    let others = all.filter { hasLikely && $0[0].overlapsOutage != true }
+    return [("Likely causes", likely), ("Also seen", others)].filter { !$0.causes.isEmpty }
+  }
+
   private func headline(of repeats: [IncidentCause]) -> String {
     let (cause, last) = (repeats[0], repeats[repeats.count - 1])
     let members = cause.members.isEmpty ? "all members" : Self.list(cause.members)
     let seconds = repeats.reduce(0) { $0 + ($1.end ?? $1.start) - $1.start }
-    return "\(cause.title): \(cause.zone.map { "zone \(TerminalText.line($0)) (\(members))" } ?? members)"
+    let group = cause.pool.map { "role=\($0)" } ?? cause.zone.map { "zone \($0)" }
+    let goesOn = last.end == nil && (last.isAbsence || last.isFinding || last.has(.pool))
+    return "\(cause.title): \(group.map { "\(TerminalText.line($0)) (\(members))" } ?? members)"
       + (repeats.count > 1 ? ", \(repeats.count) times until \(moment(last.end ?? last.start))" : "")
       + (seconds > 0 ? ", about \(ChartTextFormatter.tenths(seconds))\(repeats.count > 1 ? " in all" : "")" : "")
-      + (last.end == nil && last.isAbsence ? ", until now" : "")
+      + (goesOn ? ", until now" : "")
   }
 
   /// What each member saw, beginning with the members that stalled longest and suspected most.
@@ -148,12 +169,15 @@ struct IncidentRenderer {
   }
 
   var text: String {
-    let causes = foldedCauses.map { "  \(moment($0[0].start))  \(headline(of: $0))\n    evidence: \($0[0].evidence)" }
+    let causes = sections.map { title, causes in
+      let lines = causes.map { "  \(moment($0[0].start))  \(headline(of: $0))\n    evidence: \($0[0].evidence)" }
+      return (["\(title):"] + lines).joined(separator: "\n")
+    }
     let rest = report.histories.count - Self.membersShown
     let table = ChartTextFormatter.table(Array(memberRows.prefix(Self.membersShown + 1)), width: TerminalText.width)
     return [
       outage.joined(separator: "\n"),
-      causes.isEmpty ? "No fault was recorded." : (["Likely causes:"] + causes).joined(separator: "\n"),
+      causes.isEmpty ? "No fault was recorded." : causes.joined(separator: "\n\n"),
       table + (rest > 0 ? "\n  and \(rest) more; --html and --json have all" : ""),
       (["\(setting)."] + gaps).joined(separator: "\n"),
     ].joined(separator: "\n\n")
@@ -161,23 +185,42 @@ struct IncidentRenderer {
 
   // MARK: Page
 
+  /// The main cause, as the heading of the page.
+  private var title: String {
+    let vacancy = report.outage?.withoutCoordinator.seconds ?? 0
+    if report.unexplained.seconds > vacancy / 2 { return "An outage that nothing in the records explains" }
+    guard let main = report.mainCause, let repeats = foldedCauses.first(where: { $0.contains(main) }) else {
+      return "No fault was recorded"
+    }
+    if main.isPlanned { return "Planned \(hasRestart(after: main) ? "restart" : "stop"): \(Self.list(main.members))" }
+    let text = headline(of: repeats)
+    // The kind says nothing to a reader who has not seen its evidence yet.
+    if main.kind == .unknown, main.endsProcess { return "Silent machine: \(Self.list(main.members))" }
+    return text.prefix(1).uppercased() + text.dropFirst()
+  }
+
+  private func hasRestart(after cause: IncidentCause) -> Bool {
+    report.causes.contains { $0.kind == .restart && $0.start >= cause.start && cause.members.contains($0.members[0]) }
+  }
+
   /// - Parameter file: the file from which the record was read.
   func page(file: String?) -> HTMLReportPage {
     let outage = report.outage ?? OutageReport()
     let spans = outage.withoutCoordinator + outage.wrongViews + outage.withTwoCoordinators
     let ends = report.causes.map { $0.end ?? ($0.isMoment ? $0.start : report.until) } + spans.map(\.end)
-    let start = max(0, min(origin, (spans.map(\.start).min() ?? .infinity) - IncidentReport.lead))
+    let first = (report.causes.map(\.start) + spans.map(\.start)).min() ?? 0
+    let start = max(0, first - IncidentReport.lead)
     let end = max(start + 1, min(report.until, (ends.max() ?? report.until) + IncidentReport.lead))
     let source = file.map { " --file '\(TerminalText.line($0).replacing("'", with: "'\\''"))'" } ?? ""
     var page = HTMLReportPage(
-      title: "What the members saw", setting: setting, findings: self.outage + gaps, chart: nil,
+      title: title, setting: setting, findings: self.outage + gaps, chart: nil,
       command: "shoal incident\(source) --since \"\(date(0))\" --until \"\(date(report.until + 1))\"")
     page.timeline = outage.timeline(
       "Timeline, in UTC", faults: faults, span: start...end, clockOffset: clockOffset, plain: TerminalText.line)
-    page.figures = HTMLReportPage.Table(
-      "Likely causes",
-      rows: [["from", "cause and evidence"]]
-        + foldedCauses.map { [moment($0[0].start), "\(headline(of: $0)): \($0[0].evidence)"] })
+    page.tables = sections.map { title, causes in
+      let rows = causes.map { [moment($0[0].start), "\(headline(of: $0)): \($0[0].evidence)"] }
+      return HTMLReportPage.Table(title, rows: [["from", "cause and evidence"]] + rows)
+    }
     page.pictures.matrix = beliefs(from: start, to: end).matrix(length: end - start)
     page.pictures.matrix?.clockOffset = clockOffset + start
     page.details = [HTMLReportPage.Table("What each member saw", rows: memberRows)]
@@ -188,13 +231,16 @@ struct IncidentRenderer {
   private var faults: [OutageReport.Fault] {
     report.causes.filter { $0.kind != .restart }.flatMap { cause -> [OutageReport.Fault] in
       guard cause.endsProcess else {
-        return [.init(cause.title, members: cause.members, start: cause.start, end: cause.end)]
+        // A pool has a lane of its own, so that it does not cover the causes at its members.
+        let lanes = cause.pool.map { ["role=\($0)"] } ?? cause.members
+        return [.init(cause.title, style: cause.style, members: lanes, start: cause.start, end: cause.end)]
       }
       let restarts = Dictionary(grouping: cause.members) { name in
         report.causes.first { $0.kind == .restart && $0.members == [name] && $0.start >= cause.start }?.start
       }
-      return restarts.sorted { $0.value[0] < $1.value[0] }.map {
-        .init(cause.title, members: $1, start: cause.start, end: $0)
+      return restarts.sorted { $0.value[0] < $1.value[0] }.map { restart, members in
+        let text = cause.isPlanned && restart != nil ? "restart" : cause.title
+        return .init(text, style: cause.style, members: members, start: cause.start, end: restart)
       }
     }
   }

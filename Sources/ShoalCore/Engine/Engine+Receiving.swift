@@ -224,7 +224,7 @@ extension Engine {
     detector.answerCame(from: sender, isLate: ping == nil, in: &context)
     if way == .datagram {
       detector.indirectRoutes.noteLateAnswer(of: sender)
-      context.outbox.found(.answeredOverUDP, about: sender)
+      context.outbox.found(.answeredOverUDP(sequence: sequence), about: sender)
     }
     guard let ping else {
       // No ping waits for this ack. It may come from a process that is a member already, but asks to join once more

@@ -208,10 +208,10 @@ extension FailureDetector {
       if way == .datagram, probe.region == nil { loss.noteDirectAnswer(from: sender) }
       if probe.purpose == .periodic, probe.steps == 0 { loss.noteFirstPing(isAnswered: true) }
       if attempt > 0 { context.noteLoss(to: probe.region) }
-      if attempt == 0 {
-        context.sample(roundTrip: context.now.since(probe.startedAt), to: probe.region)
-      } else if attempt == probe.lastAttempt {
-        context.sample(roundTrip: context.now.since(probe.lastPingAt), to: probe.region)
+      if attempt == 0 || attempt == probe.lastAttempt {
+        let roundTrip = context.now.since(attempt == 0 ? probe.startedAt : probe.lastPingAt)
+        context.sample(roundTrip: roundTrip, to: probe.region)
+        if way == .datagram, probe.region == nil { context.outbox.found(.roundTrip(roundTrip), about: sender) }
       }
     }
     if probe.purpose == .periodic { probeLatency.sample(context.now.since(probe.startedAt)) }
@@ -296,7 +296,9 @@ extension FailureDetector {
     guard let target = context.members.find(probe.target), context.members.status(target).isLiving else { return }
     if probe.purpose == .periodic { context.counters.probesFailed += 1 }
     let paths = evidence(of: probe, in: context).paths
-    context.outbox.found(.probeFailed(since: probe.startedAt, paths, witnesses: probe.nackCount), about: probe.target)
+    let firstPing = probe.region == nil ? probe.sequence : nil
+    context.outbox.found(
+      .probeFailed(since: probe.startedAt, paths, witnesses: probe.nackCount, firstPing: firstPing), about: probe.target)
     // In a mass failure, a refusal counts against the target, although no member of its region is left as a witness.
     let isSwept = probe.stream == .refusedTwice && sweep?.isRefusal == true && sweep?.isMassFailure == true
     if let region = probe.region, probe.bypass != nil || !isSwept && !blamesTarget(probe, in: context) {

@@ -22,6 +22,8 @@ package struct IncidentRecord: Codable, Sendable, Hashable {
     package var zone: String?
     /// `worker` or `notEligible` for a member that never coordinates.
     package var role: String?
+    /// The tag `role`, which names the member's pool.
+    package var pool: String?
   }
 
   /// Longest time that members are asked about, in seconds: one week.
@@ -70,7 +72,8 @@ package struct IncidentRecord: Codable, Sendable, Hashable {
         Process(
           name: member.name, id: member.id, status: member.status.name,
           since: since > start ? Double(since - start) / 1_000 : 0, zone: member.zoneTitle,
-          role: member.quorumRole == .worker ? "worker" : isBarred ? "notEligible" : nil))
+          role: member.quorumRole == .worker ? "worker" : isBarred ? "notEligible" : nil,
+          pool: member.tags["role"].flatMap { $0.isEmpty ? nil : $0 }))
     }
     self.processes = processes
     var ruling = configuration

@@ -33,18 +33,28 @@ package struct MemberObservation: Codable, Sendable, Hashable {
     case withoutUDP
     /// The observer could open no connection for `seconds` from now.
     case withoutTCP
+    /// `count` pings of the observer were answered far later than usual, within ten seconds from now.
+    case slowAnswers
+    /// For `seconds` from now, the member `name` could not write to its disk, or its health check failed.
+    case diskFailed, checkFailed
+    /// For `seconds` from now, the observer's health check had not passed yet.
+    case starting
+    /// For `seconds` from now, the observer rejected packets from the address of the dead or departed member `name`.
+    case rejected
     /// A kind of a later release.
     case other
 
     package init(from decoder: any Decoder) throws { self = Self(rawValue: try String(from: decoder)) ?? .other }
   }
 
-  /// A lost ping or ack.
+  /// A ping whose ack was lost or slow.
   package struct Loss: Codable, Sendable, Hashable {
     /// The target of the ping.
     package var name: String
     /// Seconds since the time of the observation.
     package var after: Double
+    /// For a slow ack: how long it took.
+    package var seconds: Double?
   }
 
   /// Seconds on the time axis of the report that holds this observation.
@@ -61,12 +71,14 @@ package struct MemberObservation: Codable, Sendable, Hashable {
   package var witnesses: Int?
   package var seconds: Double?
   package var count: Int?
-  /// For `missed` and `bypassed`: the seconds until that was over; nil while it goes on.
+  /// For `missed`, `bypassed` and impairments: the seconds until that was over; nil while it goes on.
   package var endedAfter: Double?
   /// For `missed`: true if an answer of the subject has ended it, and not the word of other members.
   package var isAnswered: Bool?
-  /// For `lostPings`: the first ones.
+  /// For `lostPings` and `slowAnswers`: the first ones.
   package var losses: [Loss]?
+  /// For `rejected`: what the two processes differ in, such as `key`.
+  package var differs: String?
   /// The observer's smoothed round trip to other members at that time, in seconds.
   package var roundTrip: Double
 
@@ -100,7 +112,7 @@ package struct ObservationHistory: Codable, Sendable, Hashable {
     func bounded(_ time: Double) -> Double { min(max(0, time), span) }
     func moved(_ time: Double) -> Double { time == 0 ? 0 : bounded(time + offset) }
     (started, completeFrom, roundTrip) = (moved(started), moved(completeFrom), min(max(0, roundTrip), 60))
-    observations = observations.suffix(2 * ObservationLog.limit).map { observation in
+    observations = observations.suffix(3 * ObservationLog.limit).map { observation in
       var shifted = observation
       shifted.time = bounded(observation.time + offset)
       // What began before the report is cut off at its beginning. A stall counts back from its time.
@@ -108,8 +120,9 @@ package struct ObservationHistory: Codable, Sendable, Hashable {
       shifted.seconds = observation.seconds.map { min(max(0, $0 - cut), 1e9) }
       shifted.endedAfter = observation.endedAfter.map { bounded($0 - cut) }
       shifted.count = observation.count.map { min(max(0, $0), 1_000_000) }
-      shifted.losses = observation.losses?.prefix(ObservationLog.namedLosses).map {
-        .init(name: $0.name, after: min(max(0, $0.after), ObservationLog.countingSpan))
+      shifted.losses = observation.losses?.prefix(ObservationLog.namedLosses).map { loss in
+        let after = min(max(0, loss.after), ObservationLog.countingSpan)
+        return .init(name: loss.name, after: after, seconds: loss.seconds.map { min(max(0, $0), 60) })
       }
       shifted.roundTrip = min(max(0, observation.roundTrip), 60)
       return shifted

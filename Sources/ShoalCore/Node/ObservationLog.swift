@@ -4,9 +4,9 @@
 package struct ObservationLog {
   /// Capacity. When the log is full, the oldest observation is dropped.
   package static let limit = 1_000
-  /// Seconds for which lost pings, or late timers, are counted in one observation.
+  /// Seconds for which lost pings, slow answers or late timers are counted in one observation.
   package static let countingSpan = 10.0
-  /// Maximum number of lost pings whose targets one observation names. Further ones are only counted.
+  /// Maximum number of lost or slow pings whose targets one observation names. Further ones are only counted.
   static let namedLosses = 32
   /// Shortest stall that is an observation of its own.
   private static let shortestStall = Nanoseconds.milliseconds(250)
@@ -19,6 +19,8 @@ package struct ObservationLog {
   private var (withoutUDP, withoutTCP) = (MemberObservation?.none, MemberObservation?.none)
   /// The suspected or dead members that were heard in their present absence.
   private var heard: Set<NodeID> = []
+  private var answerTimes = AnswerTimes()
+  private var findings = FindingLog()
   private var started: Double?
   /// The time of the latest dropped observation, and the coordinator at that time.
   private var dropped: (time: Double, coordinator: String?) = (0, nil)
@@ -47,6 +49,7 @@ package struct ObservationLog {
   /// Records the events of a step, and the suspicions that it has begun or ended.
   package mutating func note(_ events: [EngineEvent], of engine: borrowing Engine) {
     for event in events {
+      noteImpairments(in: event, of: engine)
       switch event {
       case .died(let member): note(.died, about: member.id, of: engine)
       case .recovered(let member): note(.cleared, about: member.id, of: engine)
@@ -82,6 +85,31 @@ package struct ObservationLog {
     add(observation)
   }
 
+  private mutating func noteImpairments(in event: EngineEvent, of engine: borrowing Engine) {
+    switch event {
+    case .joined(let member), .updated(let member), .recovered(let member), .died(let member), .left(let member):
+      findings.note(member, isOwn: member.id == engine.context.members.me.id, at: now)
+    case .admitted(let member, _): findings.note(member, isOwn: true, at: now)
+    case .metadataChanged, .suspected, .reaped, .joinFailed, .isolated, .isolationEnded, .coordinatorChanged, .stopped:
+      break
+    }
+  }
+
+  /// Records that a peer differs in its key, cluster or version, if a dead or departed member had its address. The
+  /// packet is not authenticated, so it says nothing about a living member. O(members).
+  package mutating func noteRejection(
+    at endpoint: Endpoint, differing: String, time: Instant, of engine: borrowing Engine
+  ) {
+    var onHost: [Member] = []
+    engine.forEachMember { if $0.endpoint.hasHost(of: endpoint) { onHost.append($0) } }
+    // A peer that dials has another port than the one it listens on.
+    let atPort = onHost.filter { $0.endpoint == endpoint }
+    let living = Set(onHost.filter(\.status.isLiving).map(\.name))
+    let names = Set((atPort.isEmpty ? onHost : atPort).map(\.name)).subtracting(living)
+    guard names.count == 1, let name = names.first else { return }
+    findings.noteRejection(of: name, differing: differing, at: Self.seconds(time.nanoseconds))
+  }
+
   // MARK: Links
 
   /// Records what a step has found out about links.
@@ -90,9 +118,14 @@ package struct ObservationLog {
       let peer = finding.peer
       switch finding.kind {
       case .answered: endMiss(of: peer, isAnswered: true)
-      case .answeredOverUDP: noteDirectAnswer(of: peer)
+      case .answeredOverUDP(let sequence):
+        noteDirectAnswer(of: peer)
+        guard let since = answerTimes.takeProbe(answeredBy: peer, sequence: sequence) else { continue }
+        noteRoundTrip(lastStep.since(since), to: peer, of: engine)
+      case .roundTrip(let time): noteRoundTrip(time, to: peer, of: engine)
       case .probeAnswered(let way, let isPeriodic): noteAnswer(of: peer, way, isPeriodic: isPeriodic, of: engine)
-      case .probeFailed(let since, let paths, let witnesses):
+      case .probeFailed(let since, let paths, let witnesses, let firstPing):
+        if let firstPing { answerTimes.noteFailedProbe(of: peer, firstPing: firstPing, since: since) }
         guard missed.count < Self.linkLimit || missed[peer] != nil else { continue }
         let began = Self.seconds(since.nanoseconds)
         var miss = missed[peer] ?? make(.missed, about: peer, of: engine) { $0.time = began }
@@ -115,12 +148,7 @@ package struct ObservationLog {
     of peer: NodeID, _ way: LinkFinding.Way, isPeriodic: Bool, of engine: borrowing Engine
   ) {
     endMiss(of: peer, isAnswered: true)
-    if isPeriodic, way != .firstPing, way != .tunnel {
-      let (name, now) = (engine.member(peer)?.name ?? "", now)
-      count(.lostPings, of: engine) {
-        $0.losses = Array((($0.losses ?? []) + [.init(name: name, after: now - $0.time)]).prefix(Self.namedLosses))
-      }
-    }
+    if isPeriodic, way != .firstPing, way != .tunnel { countPing(.lostPings, to: peer, of: engine) }
     guard way != .firstPing, way != .repeatedPing else { return noteDirectAnswer(of: peer) }
     // Detours to a single member show a broken link. The run loses its subject when it reaches a second one.
     var run = withoutUDP ?? make(.withoutUDP, about: peer, of: engine)
@@ -131,6 +159,21 @@ package struct ObservationLog {
     var bypass = bypassed[peer] ?? make(.bypassed, about: peer, of: engine)
     bypass.extend(to: now)
     bypassed[peer] = bypass
+  }
+
+  private mutating func noteRoundTrip(_ time: Nanoseconds, to peer: NodeID, of engine: borrowing Engine) {
+    let seconds = Self.seconds(time)
+    if answerTimes.note(seconds: seconds) { countPing(.slowAnswers, to: peer, seconds: seconds, of: engine) }
+  }
+
+  private mutating func countPing(
+    _ kind: MemberObservation.Kind, to peer: NodeID, seconds: Double? = nil, of engine: borrowing Engine
+  ) {
+    let (name, now) = (engine.member(peer)?.name ?? "", now)
+    count(kind, of: engine) {
+      let ping = MemberObservation.Loss(name: name, after: now - $0.time, seconds: seconds)
+      $0.losses = Array((($0.losses ?? []) + [ping]).prefix(Self.namedLosses))
+    }
   }
 
   private mutating func noteDirectAnswer(of peer: NodeID) {
@@ -211,6 +254,7 @@ package struct ObservationLog {
     if let length = engine.detector.unusualSilence(at: now, in: engine.context) {
       ongoing.append(silence(of: length, endedBy: nil, at: end, of: engine))
     }
+    ongoing += findings.all(at: end)
     let former = observations.last { $0.time < start && $0.kind == .coordinator }
     var history = ObservationHistory(name: engine.myself.name, id: engine.myself.id)
     (history.started, history.completeFrom) = (started ?? 0, dropped.time > 0 ? dropped.time : start)
@@ -229,7 +273,7 @@ extension MemberObservation {
   /// The time of the last thing that the observation tells of.
   package var lastTime: Double { kind == .stalled ? time : time + (seconds ?? 0) }
 
-  fileprivate func lasting(until end: Double) -> MemberObservation {
+  func lasting(until end: Double) -> MemberObservation {
     var observation = self
     observation.seconds = end - time
     return observation

@@ -19,6 +19,11 @@ struct SimulatedMachine {
   var build = Build.current
   /// Whether the machine has power. A port without a process refuses connections; a machine without power is silent.
   var isPowered = true
+  /// Whether the disk is full, and the write of the state file that waits for it.
+  var isDiskFull = false
+  var unkept: (process: Int32, version: UInt64, content: DurableVoteState)?
+  /// Whether the machine's processes have another key than the cluster. All such machines share that key.
+  var hasWrongKey = false
 
   /// The address of a machine: 10.0.0.1 for the first, and so on, with the same port for all.
   static func endpoint(at index: Int) -> Endpoint { Endpoint(v4: UInt32(firstAddress + index), port: port) }

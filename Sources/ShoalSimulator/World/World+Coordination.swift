@@ -8,6 +8,10 @@ extension World {
   /// Writes to a machine's state file. The content is there at once, even if the process crashes before it is told that
   /// the write has ended.
   func keep(_ memory: (version: UInt64, content: DurableVoteState), of node: SimulatedNode) {
+    guard !machines[Int(node.machine)].isDiskFull else {
+      machines[Int(node.machine)].unkept = (node.index, memory.version, memory.content)
+      return after(.zero) { $0.reportDisk(to: node) }
+    }
     machines[Int(node.machine)].memory = memory.content
     queue.add(.memoryKept(process: node.index, version: memory.version), at: clock + Self.diskTime)
   }

@@ -80,6 +80,9 @@ extension World {
       faults.packetsCut += 1
       return
     }
+    guard machines[Int(origin)].hasWrongKey == machines[Int(header.machine)].hasWrongKey else {
+      return noteRejection(from: origin, at: header.machine)
+    }
     let size = bytes.count + overhead
     guard
       let wait = network.bandwidth.transmit(

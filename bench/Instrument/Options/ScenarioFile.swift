@@ -180,12 +180,13 @@ struct ScenarioFile: Sendable {
     case "deaths": summary.dead = Set(values.map(\.text))
     case "no-coordinator" where values.count == 1:
       summary.secondsWithoutCoordinator = try ScenarioStep.time(values[0]) / .seconds(1)
+    case "no-term" where values.count == 1: summary.secondsWithoutTerm = try ScenarioStep.time(values[0]) / .seconds(1)
     case "until" where values.count == 1: observedUntil = try ScenarioStep.time(values[0])
     case "failovers" where values.count == 1 && UInt16(values[0].text) != nil:
       summary.failovers = Int(values[0].text) ?? 0
     default:
       throw ValidationError(
-        "after \"observed\", write no-coordinator TIME, deaths NAMES, failovers NUMBER or until TIME")
+        "after \"observed\", write no-coordinator TIME, no-term TIME, deaths NAMES, failovers NUMBER or until TIME")
     }
     observed = summary
   }

@@ -5,12 +5,14 @@ import ArgumentParser
 struct ScenarioStep: Sendable {
   enum Verb: String, CaseIterable {
     case crash, kill, leave, start, restart, join, pause, freeze, slow, cut, lose, delay
+    case fillDisk = "fill-disk"
+    case wrongKey = "wrong-key"
 
-    var lasts: Bool { [.pause, .freeze, .slow].contains(self) || hitsLinks }
+    var lasts: Bool { [.pause, .freeze, .slow, .fillDisk, .wrongKey].contains(self) || hitsLinks }
     var hitsLinks: Bool { [.cut, .lose, .delay].contains(self) }
   }
 
-  enum Targets {
+  enum Targets: Sendable {
     case all, coordinator
     case share(Double)
     case count(Int)

@@ -42,10 +42,12 @@ struct ReplayCheck {
     let others = runs.filter { !$0.matches(real) }.sorted {
       $0.secondsWithoutCoordinator < $1.secondsWithoutCoordinator
     }
+    let typical = others[others.count / 2]
+    let differsInTerms = !typical.matchesTerms(real)
     sentence = """
       This replay does not reproduce the incident, so do not choose settings by it.\(lacks)
-        The cluster had \(real.text).
-        With the original settings, \(share) have that. A typical other run has \(others[others.count / 2].text).
+        The cluster had \(differsInTerms ? real.textWithTerms : real.text).
+        With the original settings, \(share) have that. A typical other run has \(differsInTerms ? typical.textWithTerms : typical.text).
         Correct the faults in \(file.path) by what you know.
       """
   }

@@ -138,7 +138,7 @@ struct Study: Sendable {
           findings: [check?.sentence].compactMap(\.self) + (givesAdvice ? outages : []) + [finding] + remarks,
           chart: chart,
           command: words.withoutFiles.shellCommand)
-        page.figures = HTMLReportPage.Table("Figures", rows: MetricTitle.explain(rows))
+        page.tables = [HTMLReportPage.Table("Figures", rows: MetricTitle.explain(rows))]
         if !isSweep, let play = outcomes[0].runs[0].play {
           page.timeline = play.timeline(scenario.runs > 1 ? "Timeline of the first run" : "Timeline")
         }

@@ -24,8 +24,8 @@ struct RunFile: SimulatedScenario {
         at 90s pause coordinator for 12s
         at 2min restart all every 5s
 
-      Faults are crash, kill, leave, start, restart, join, pause, freeze, "slow 80ms", cut, "lose 20%" and \
-      "delay 50ms". They hit named members, a zone, a region, servers, workers, a number or a share of random members \
+      Faults are crash, kill, leave, start, restart, join, pause, freeze, "slow 80ms", cut, "lose 20%", \
+      "delay 50ms", fill-disk and wrong-key. They hit named members, a zone, a region, servers, workers, a number or a share of random members \
       or of such a group, the coordinator, or all. A cut can be inbound, outbound, udp, tcp, rejecting, separately, or "from" other members. \
       "repeat 5 every 10s" repeats a line. A file has at most 1 MiB, 5,000 members and 1,000 faults.
       Example: shoal-bench run incident.txt --set detection.toleratedFreeze=2s,5s --expect 'no_coordinator.max<=3s'

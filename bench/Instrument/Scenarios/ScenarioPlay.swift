@@ -131,7 +131,7 @@ final class ScenarioPlay {
     guard down[name] == nil else { return }
     note(.ends, at: name)
     down[name] = faults.count
-    faults.append(OutageReport.Fault(verb.rawValue, members: [alias(name)], start: now, end: nil))
+    faults.append(OutageReport.Fault(verb.rawValue, style: verb.style, members: [alias(name)], start: now, end: nil))
   }
 
   // MARK: Faults
@@ -180,7 +180,29 @@ final class ScenarioPlay {
       hold(id, step, shown: names, absent: names.filter(runs), as: OutageMeter.Change.isStalled)
     case .slow: hold(world.begin(.slow(.named(names), by: step.lag)), step, shown: names)
     case .cut, .lose, .delay: impairLinks(step, of: names, peers: peers)
+    case .fillDisk:
+      hold(nil, step, shown: names)
+      toggle(names, for: step.length) { $0.setDisk(isFull: $2, of: $1) }
+    case .wrongKey:
+      let rest = Set(cast.all).subtracting(names).sorted()
+      let id = world.begin(.dropsTCP, on: .between(.named(names), and: .named(rest)))
+      hold(id, step, shown: names, absent: smallerSide(names, rest))
+      toggle(names, for: step.length) { $0.setKey(isWrong: $2, of: $1) }
     }
+  }
+
+  /// Switches a fault of some members on, and off again when its time is over.
+  private func toggle(_ names: [String], for length: Duration?, _ set: @escaping (World, String, Bool) -> Void) {
+    for name in names {
+      set(world, name, true)
+      if let length { world.after(length) { set($0, name, false) } }
+    }
+  }
+
+  /// The side of a partition that counts as unreachable.
+  private func smallerSide(_ names: [String], _ rest: [String]) -> [String] {
+    let living = rest.filter(runs)
+    return living.count < names.count(where: runs) ? living : names
   }
 
   private func impairLinks(_ step: ScenarioStep, of names: [String], peers: [String]?) {
@@ -207,7 +229,7 @@ final class ScenarioPlay {
     let living = rest.filter(runs)
     let isComplete = step.verb == .cut ? step.details.isDisjoint(with: [.udp, .tcp]) : step.percent == 100
     let separates = isComplete && peers.map { Set($0).isSuperset(of: living) } != false
-    let absent = !separates ? [] : isGroup && !isTotal && living.count < names.count(where: runs) ? living : names
+    let absent = !separates ? [] : isGroup && !isTotal ? smallerSide(names, rest) : names
     hold(id, step, shown: isTotal ? [] : names, absent: absent, as: OutageMeter.Change.isCutOff)
   }
 
@@ -218,7 +240,7 @@ final class ScenarioPlay {
   ) {
     let words = [step.verb.rawValue] + step.details.map(\.rawValue).sorted()
     let end = step.length.map { now + $0 / .seconds(1) }
-    faults.append(OutageReport.Fault(words.joined(separator: " "), members: shown.map(alias), start: now, end: end))
+    faults.append(OutageReport.Fault(words.joined(separator: " "), style: step.verb.style, members: shown.map(alias), start: now, end: end))
     for name in absent { note(change(true), at: name) }
     guard let id, let length = step.length else { return }
     world.after(length) { [weak self] world in
@@ -234,6 +256,16 @@ final class ScenarioPlay {
     if let place = down.removeValue(forKey: name) { faults[place].end = now }
     note(.starts, at: name)
     world.restart(name, .fresh)
+  }
+}
+
+extension ScenarioStep.Verb {
+  fileprivate var style: Timeline.Bar.Style {
+    switch self {
+    case .leave, .restart: .planned
+    case .slow: .slow
+    case .crash, .kill, .start, .join, .pause, .freeze, .cut, .lose, .delay, .fillDisk, .wrongKey: .fault
+    }
   }
 }
 #endif

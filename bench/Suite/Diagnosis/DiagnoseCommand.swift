@@ -10,8 +10,8 @@ struct DiagnoseCommand: ParsableCommand {
     commandName: "diagnose",
     abstract: "Grade shoal incident: play random faults, and compare its causes and replays with the truth.",
     discussion: """
-      Each incident has 3 to 200 simulated members, of which a majority stays healthy. Half have a quorum, and a third \
-      lose 1 to 5 % of all packets besides. With --runs 1, the scenario and its report are printed.
+      Each incident has 3 to 200 simulated members, of which a majority or all servers stay healthy. Half have three \
+      servers with workers, half of the others have a quorum, and a third lose 1 to 5 % of all packets besides. With --runs 1, the scenario and its report are printed.
       Example: shoal-bench diagnose --faults 2 --runs 200 --expect 'healthy_blamed.mean<=0.01'
       """)
 

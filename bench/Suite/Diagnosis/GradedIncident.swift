@@ -42,7 +42,7 @@ struct GradedIncident: Sendable {
     self.seed = seed
     blamesHealthy = causes.contains { cause in
       guard cause.members.isEmpty else { return !victims.isSuperset(of: cause.members) }
-      return cause.kind == .loss ? !mayLose : !staged.faults.contains { $0.kind == .allLinks }
+      return cause.kind == .loss ? !mayLose || cause.has(.delay) : !staged.faults.contains { $0.kind == .allLinks }
     }
     for fault in staged.faults {
       let own = causes.filter { cause in

@@ -24,6 +24,10 @@ struct StagedFault {
     case udp = "UDP blocked at a member"
     case memberLoss = "loss at a member"
     case loss = "loss on all links"
+    case delay = "slow link at a member"
+    case disk = "full disk"
+    case wrongKey = "wrong key"
+    case workersGone = "most members are workers that stay silent"
 
     /// The number of members that the fault needs at least.
     var victims: Int { [.rack, .partition, .link].contains(self) ? 2 : [.allLinks, .loss].contains(self) ? 0 : 1 }
@@ -32,7 +36,7 @@ struct StagedFault {
     var titles: Set<String> {
       switch self {
       case .kill, .powerLoss, .crashLoop: ["crash"]
-      case .silentMachine: ["unknown"]
+      case .silentMachine, .workersGone: ["unknown"]
       case .hang: ["pause", "crash"]
       case .leave: ["leave"]
       case .pause: ["pause"]
@@ -45,6 +49,9 @@ struct StagedFault {
       case .link: ["partition (one link)"]
       case .udp: ["partition (only UDP)"]
       case .memberLoss, .loss: ["loss"]
+      case .delay: ["slow link"]
+      case .disk: ["failing disk"]
+      case .wrongKey: ["mismatch", "partition"]
       }
     }
   }
@@ -66,7 +73,7 @@ struct StagedFault {
       switch kind {
       case .kill: [at(0, "kill \(who)")] + (random.below(2) == 0 ? [] : [at(length, "start \(who)")])
       case .powerLoss: [at(0, "crash \(who)"), at(length, "start \(who)")]
-      case .silentMachine: [at(0, "crash \(who)")]
+      case .silentMachine, .workersGone: [at(0, "crash \(who)")]
       case .crashLoop: [at(0, "kill \(who) repeat 4 every 8s"), at(draw(1...5), "start \(who) repeat 4 every 8s")]
       case .hang: [at(0, "pause \(who)"), at(length, "kill \(who)"), at(length + 500, "start \(who)")]
       case .leave: [at(0, "restart \(who)")]
@@ -84,17 +91,22 @@ struct StagedFault {
       case .udp: lasting("cut \(who) udp", draw(20...60))
       case .memberLoss: lasting("lose \(percent)% \(who)", draw(60...180))
       case .loss: lasting("lose \(percent)%", draw(60...180))
+      case .delay: lasting("delay \(100 + random.below(300))ms \(who)", draw(20...60))
+      case .disk: lasting("fill-disk \(who)")
+      case .wrongKey: lasting("wrong-key \(who)", draw(10...30))
       }
   }
 }
 
-/// A random cluster with random faults that leave a majority of its members healthy.
+/// A random cluster with random faults that leave a majority of its members healthy, or all of its servers.
 struct StagedIncident {
   let faults: [StagedFault]
   let hasBackgroundLoss: Bool
   /// The healthy member that is asked.
   let reporter: String
   let text: String
+
+  private static let servers = ["node-0", "node-1", "node-2"]
 
   /// - Parameter nodes: nil for 3 to 200 members, and at least 5 for two faults.
   init(seed: UInt64, faults count: Int, nodes: Int?) {
@@ -105,26 +117,34 @@ struct StagedIncident {
     random.shuffle(&free)
     // The coordinator is the first victim in a third of the incidents.
     if random.below(3) == 0, let place = free.firstIndex(of: "node-0") { free.swapAt(0, place) }
+    let hasWorkers = nodes > Self.servers.count && random.below(2) == 0
+    let mayLoseWorkers = hasWorkers && count == 1 && nodes >= 2 * Self.servers.count
     var (faults, spare) = ([StagedFault](), (nodes - 1) / 2)
     for number in 0..<count {
       let room = spare - (count - 1 - number)
       // A cut of all links hides any other fault, and a second loss cannot be told from the first.
       let kinds = StagedFault.Kind.allCases.filter { kind in
         (kind.victims <= room || kind == .link && count == 1) && (count == 1 || kind != .allLinks)
+          && (kind != .workersGone || mayLoseWorkers)
           && !(kind.titles == ["loss"] && faults.contains { $0.kind.titles == ["loss"] })
       }
       let kind = kinds[random.below(kinds.count)]
-      let victims = kind == .partition ? 2 + random.below(room - 1) : kind.victims
+      var victims = kind == .partition ? 2 + random.below(room - 1) : kind.victims
+      if kind == .workersGone {
+        free = free.filter { !Self.servers.contains($0) } + Self.servers
+        victims = (nodes + 1) / 2
+      }
       let start = 20_000 + random.below(15_000)
       faults.append(
         StagedFault(kind, members: Array(free.prefix(victims)), start: start, nodes: nodes, random: &random))
       free.removeFirst(victims)
       spare -= victims
     }
-    let (hasQuorum, loss) = (random.below(2) == 0, random.below(3) == 0 ? 1 + random.below(5) : 0)
+    let (hasQuorum, loss) = (random.below(2) == 0 || hasWorkers, random.below(3) == 0 ? 1 + random.below(5) : 0)
     (self.faults, hasBackgroundLoss, reporter) = (faults, loss > 0, free[0])
     let settings = (hasQuorum ? ["set coordination.quorum=expectedSize:3"] : []) + (loss > 0 ? ["loss \(loss)%"] : [])
-    text = (["members \(nodes)"] + settings + faults.flatMap(\.lines)).joined(separator: "\n")
+    let roles = hasWorkers ? ["servers \(Self.servers.count)"] : []
+    text = (["members \(nodes)"] + roles + settings + faults.flatMap(\.lines)).joined(separator: "\n")
   }
 }
 #endif
