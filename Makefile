@@ -67,7 +67,7 @@ RUN_STEPS = exec env TEST="$(TEST)" SERIAL=$(SERIAL) LOAD='$(LOAD)' LAST_RELEASE
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install install-bench shoal-bench instrument build example quick test test-only test-build last-release field upgrade behaviour
 .PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories history-search budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
-.PHONY: check check-demo-build nightly package docs clean
+.PHONY: check check-demo-build check-instrument nightly package docs clean
 
 help: ## List the targets.
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/\1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r target text; do \
@@ -117,7 +117,7 @@ shoal-bench: ## Build the benchmark, .build/release/shoal-bench. Installs what i
 instrument: ## Build only the simulated scenarios of the benchmark, .build/instrument/release/shoal-bench. Installs what is missing.
 	@scripts/install
 	@mkdir -p .build/instrument
-	env SWIFT_DETERMINISTIC_HASHING=1 swift build $(NATIVE) -c release --traits Bench -debug-info-format $(DEBUG_INFO) \
+	env SWIFT_DETERMINISTIC_HASHING=1 SHOAL_INSTRUMENT=1 swift build $(NATIVE) -c release --traits Bench -debug-info-format $(DEBUG_INFO) \
 		--scratch-path "$$(cd .build/instrument && pwd -P)" --product shoal-bench
 
 build: ## Build everything. Installs what is missing.
@@ -285,6 +285,14 @@ check-demo-build:
 	@mkdir -p .build/demo && cd .build/demo && rm -rf $(SOURCES) scripts
 	@cp -Rp $(SOURCES) scripts Makefile .build/demo
 	@scripts/quietly "Building the library" $(DEMO_BUILD) --package-path .build/demo --product ShoalDemo
+
+# README's picture must come from the small build, and be the one that the whole program draws.
+check-instrument:
+	.build/instrument/release/shoal-bench $(PICTURE) --svg .build/instrument/small.svg
+	.build/release/shoal-bench $(PICTURE) --svg .build/instrument/whole.svg >/dev/null
+	cmp .build/instrument/small.svg .build/instrument/whole.svg
+	! .build/instrument/release/shoal-bench detect --transport loopback
+check-instrument: PICTURE = $(shell sed -n 's/^make bench ARGS="\(.*\) --svg .*/\1/p' README.md)
 
 nightly: ## Run what is too slow for `check`, with new random seeds. Takes many hours; after an interruption or a failure, it resumes.
 	@$(RUN_STEPS)

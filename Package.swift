@@ -162,7 +162,8 @@ let package = Package(
     library("ShoalStore", ["ShoalCore"], deque, heap),
     library("ShoalInput"),
     library(
-      "Shoal", ["CResolver", "ShoalCore", "ShoalInput", "ShoalSecurity", "ShoalStore"], deque, nio, http, logging, lifecycle, tracing,
+      "Shoal", ["CResolver", "ShoalCore", "ShoalInput", "ShoalSecurity", "ShoalStore"], deque, nio, http, logging,
+      lifecycle, tracing,
       metrics),
     library("ShoalRecipes", ["Shoal"]),
     library(
@@ -311,6 +312,13 @@ if Context.environment["SHOAL_ALL_TESTS"] != nil {
   // The examples of release 0.6 lack this one.
   if examples == "Examples" {
     package.targets += [example("ShardedCache", lifecycle, products("Hummingbird", of: "hummingbird", when: tools))]
+  }
+}
+
+// `make instrument` hardly runs the code of these modules, and optimising them would take a fifth of its time.
+if Context.environment["SHOAL_INSTRUMENT"] != nil {
+  for target in package.targets where ["Programs", "ShoalIncidents", "ShoalInput", "ShoalStore"].contains(target.name) {
+    target.swiftSettings = settings + [.unsafeFlags(["-Onone"])]
   }
 }
 

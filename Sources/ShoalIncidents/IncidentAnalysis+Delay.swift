@@ -35,7 +35,9 @@ extension IncidentAnalysis {
   private var slowAnswers: [Answer] {
     var excuses: [String: [(times: ClosedRange<Double>, upTo: Double)]] = [:]
     for cause in causes where [.pause, .freeze].contains(cause.kind) {
-      for name in cause.members { excuses[name, default: []].append((cause.start...(cause.end ?? .infinity), .infinity)) }
+      for name in cause.members {
+        excuses[name, default: []].append((cause.start...(cause.end ?? .infinity), .infinity))
+      }
     }
     for (name, stall) in observations(.stalled) {
       excuses[name, default: []].append((stall.time - (stall.seconds ?? 0)...stall.time, .infinity))

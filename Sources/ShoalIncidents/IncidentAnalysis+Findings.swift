@@ -84,7 +84,8 @@ extension IncidentAnalysis {
         let isBetweenServices = span.lowerBound > 0 && span.upperBound.isFinite
         guard isBetweenServices || failures.contains(where: span.overlaps) else { continue }
         let evidence = "each of its members was down, unreachable, or had not passed its health check"
-        var cause = IncidentCause(.unknown, names, span.lowerBound, span.upperBound, as: "", [.pool], evidence: evidence)
+        var cause = IncidentCause(
+          .unknown, names, span.lowerBound, span.upperBound, as: "", [.pool], evidence: evidence)
         cause.pool = pool
         found.append(cause)
       }

@@ -38,7 +38,8 @@ extension IncidentReport {
       ["latency \(Int(latency * 1e6))us", "jitter \(Int(latency * 2e5))us"] + record.settings.map { "set \(plain($0))" }
     if let outage {
       lines += [
-        "observed no-coordinator \(time(outage.withoutCoordinator.seconds))", "observed no-term \(time(outage.withoutTerm.seconds))",
+        "observed no-coordinator \(time(outage.withoutCoordinator.seconds))",
+        "observed no-term \(time(outage.withoutTerm.seconds))",
         "observed deaths\(words(outage.dead))",
         "observed failovers \(outage.failovers.count)", "observed until \(time(until - origin))",
       ]
@@ -52,8 +53,10 @@ extension IncidentReport {
       let ends =
         cause.has(.link)
         ? "\(words(cause.members.prefix(1))) from\(words(cause.members.suffix(1)))" : words(cause.members)
-      let details = (cause.details ?? []).filter { ![.link, .slow, .delay, .disk, .other].contains($0) }.map { " \($0.rawValue)" }
-        .joined()
+      let details = (cause.details ?? []).filter { ![.link, .slow, .delay, .disk, .other].contains($0) }.map {
+        " \($0.rawValue)"
+      }
+      .joined()
       let length = cause.end.map { " for \(time(max(0.1, $0 - cause.start)))" } ?? ""
       lines.append(
         "at \(time(cause.start - origin)) \(cause.fault)\(cause.members.isEmpty ? " all" : ends)\(details)\(length)  \(comment)"

@@ -114,7 +114,8 @@ struct OutageCauses {
     let ranks = zip(causes, effects).map { cause, effect -> [Double] in
       let vacancy = effect.intersection(vacancies).seconds
       let traits = [
-        !cause.has(.pool), cause.overlapsOutage == true, vacancy > 0, !cause.has(.slow), !cause.isPlanned, cause.isFinding,
+        !cause.has(.pool), cause.overlapsOutage == true, vacancy > 0, !cause.has(.slow), !cause.isPlanned,
+        cause.isFinding,
       ]
       let overlap = effect.intersection(noticeable).seconds
       return traits.map { $0 ? 1 : 0 } + [vacancy, overlap, -cause.start]

@@ -219,7 +219,40 @@ import Testing
     arguments: [(1, 100_107), (2, 100_941), (2, 100_903), (2, 2_701_031_654)])
   func diagnosis(faults: Int, seed: Int) async throws {
     _ = try await bench(
-      "diagnose --faults \(faults) --runs 1 --seed \(seed) --expect right.mean==1 --expect silent_differences.max==0")
+      "diagnose --basic --faults \(faults) --runs 1 --seed \(seed) --expect right.mean==1 --expect silent_differences.max==0"
+    )
+  }
+
+  @Test(
+    "each metric has a meaning, in the terminal and on the page",
+    arguments: [
+      "converge", "disseminate --zones 2", "metadata", "detect --regions 2", "leave", "coordinator", "steady", "split",
+      "churn", "pause", "isolate", "tiers", "outage", "anomaly", "rapid",
+    ])
+  func meanings(command: String) async throws {
+    try await withFolder { folder in
+      let files = "--json \(folder)/a.json --html \(folder)/a.html --no-classic"
+      let output = try await bench("\(command) --members 24 --runs 1 \(files)").text
+      let page = try text("\(folder)/a.html")
+      for name in try Report(path: "\(folder)/a.json").metrics.keys {
+        let meaning = MetricTitle.of(name)
+        #expect(meaning != name && output.contains(meaning) && page.contains("<td>\(meaning)</td>"), "\(name)")
+      }
+    }
+  }
+
+  @Test(
+    "the median has one value in the table, the phases and the sentence, and the tree is that of the slowest update")
+  func oneValue() async throws {
+    try await withFolder { folder in
+      let options = "--nodes 40 --latency 40ms --loss 5% --rate 30 --runs 4 --no-classic"
+      let output = try await bench("disseminate \(options) --html \(folder)/a.html").text
+      let times = try #require(output.firstMatch(of: /until the last member +([\d.]+ m?s) +([\d.]+ m?s)/))
+      #expect(output.firstMatch(of: /t100 +\d+ +([\d.]+ m?s)/)?.1 == times.1)
+      #expect(output.contains("have the update \(times.1) after") && output.contains("takes \(times.2)"))
+      let last = try text("\(folder)/a.html").firstMatch(of: /<tr><td>node-\d+<.td><td>([^<]+)</)?.1
+      #expect(last == times.2)
+    }
   }
 
   @Test("random incidents are diagnosed, and no replay differs silently", arguments: [(1, 0.9), (2, 0.8)])

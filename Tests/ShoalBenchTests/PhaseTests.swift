@@ -40,4 +40,25 @@ import Testing
     }
     #expect(lengths[1] > 1.3 * lengths[0] && lengths[1] > 0, "\(usual.phases ?? []) \(raised.phases ?? [])")
   }
+
+  @Test(
+    "with many events in a run, the phases are those of the median and of the slowest one",
+    arguments: [
+      ("disseminate --rate 70", Metric.t100), ("disseminate --rate 20 --loss 10% --latency 20ms", .t100),
+      ("disseminate --rate 20 --preset classic", .t100), ("churn --duration 20s", .deadEverywhere),
+    ])
+  func events(command: String, metric: Metric) async throws {
+    let report = try await report(command)
+    let figures = report.figures(metric)
+    for (phases, time) in [(report.phases, figures.p50), (report.worstPhases, figures.max)] {
+      #expect(abs(try #require(phases).total - (try #require(time))) < 1e-6)
+      #expect(phases?.contains { $0.name.contains("scenario") && $0.seconds > 1e-6 } == false, "\(phases ?? [])")
+    }
+  }
+
+  @Test("in a busy cluster, the median update waits for its batch, and not for the network")
+  func batches() async throws {
+    let phases = try #require(try await report("disseminate --rate 70").phases)
+    #expect(phases.max { $0.seconds < $1.seconds }?.name == "updates are batched", "\(phases)")
+  }
 }

@@ -36,11 +36,47 @@ import Testing
       ("not-eligible 11\nat 1s kill coordinator", 1, 0),
       ("set coordination.quorum=expectedSize:3\nat 1s kill node-0\nat 60s kill node-1", 2, 2),
       ("set coordination.quorum=expectedSize:3\nservers 3\nat 1s kill node-0\nat 60s kill node-1", 2, 1),
+      ("servers 3\nat 1s kill workers", 9, 0), ("servers 3\nat 1s kill 2 of workers", 2, 0),
+      ("servers 3\nat 1s kill servers", 3, 0), ("zones 3\nat 1s kill 50% of zone-1", 2, 0),
+      ("at 1s wrong-key node-4 for 9s", 1, 0), ("at 1s fill-disk node-4 for 9s", 0, 0),
     ] as [(String, Int, Int?)])
   func faults(lines: String, deaths: Int, failovers: Int?) async throws {
     let expected = "--expect deaths.p50==\(deaths) --expect failovers.p50\(failovers.map { "==\($0)" } ?? ">1")"
     let result = try await run("members 12\n\(lines)", "\(expected) --expect time_to_one_view.max<40")
     #expect(result.status == 0, "\(result.text)\(result.errors)")
+  }
+
+  private func report(_ text: String) async throws -> Report {
+    try Report(Data(try await run(text, "--json -").text.utf8), name: "report")
+  }
+
+  @Test(
+    "servers vote, so there is no coordinator while most of them cannot",
+    arguments: [
+      "at 5s cut 2 of servers for 30s", "at 5s cut node-0 node-1 for 30s",
+      "at 1s fill-disk node-1 node-2 for 34s\nat 5s leave node-0\nat 35s start node-0",
+    ])
+  func servers(faults: String) async throws {
+    let report = try await report("members 20\nservers 3\n\(faults)")
+    #expect((27...36).contains(report.figures(.noCoordinator).p50 ?? 0) && report.figures(.overlap).max == 0)
+  }
+
+  @Test("updates go on during a fault, and reach a member that was cut off when it is back")
+  func updates() async throws {
+    let cluster = "members 20\nservers 3\nupdates 30\n"
+    let (calm, cut) = (try await report(cluster), try await report("\(cluster)at 5s cut 1 of workers for 10s"))
+    #expect(calm.figures(.t100).max ?? 9 < 0.2 && calm.figures(.timeToOneView).max == 0)
+    #expect((9...16).contains(cut.figures(.t100).max ?? 0) && cut.figures(.t50).p50 ?? 9 < 0.2)
+    #expect((0.001...6).contains(cut.figures(.timeToOneView).p50 ?? 0))
+    #expect(try await report("\(cluster)at 5s cut 1 of workers").figures(.timeToOneView).p50 == nil)
+  }
+
+  @Test("the traffic within and between zones adds up, and between zones of one member each is all of it")
+  func zones() async throws {
+    let report = try await report("members 12\nzones 3\nupdates 5")
+    let parts = [Metric.withinZoneTraffic, .crossZoneTraffic, .meanTraffic].map { report.figures($0).mean ?? 0 }
+    #expect(parts[0] > 0 && parts[1] > 0 && abs(parts[0] + parts[1] - parts[2]) < 1e-6)
+    #expect(try await self.report("members 4\nzones 4\nupdates 5").figures(.crossZoneShare).p50 == 1)
   }
 
   @Test("a sweep overrides the file, and says for each variant who died")
@@ -70,7 +106,7 @@ import Testing
     "a replay that lacks the real outcome says so first, and gives no advice",
     arguments: [
       ("", true), ("observed deaths node-1", false), ("observed failovers 2", false),
-      ("observed no-coordinator 9s", false),
+      ("observed no-coordinator 9s", false), ("observed no-term 0.2s", true), ("observed no-term 2.7s", false),
     ])
   func check(change: String, isReproduced: Bool) async throws {
     let real =
@@ -163,7 +199,8 @@ import Testing
       "at 1s cut 1 for 5s repeat 2 every 3s", "at 1s kill 1 repeat 0 every 3s", "at 1s delay 1", "at 1s join node-1",
       "at 1s join all", "at 1s join 5000", "servers node-99", "servers node-1 node-2", "observed weather",
       "observed until 9s",
-      "observed failovers -1",
+      "observed failovers -1", "at 1s kill servers", "at 1s kill 9 of node-1 node-2", "at 1s kill 1 of", "updates -1",
+      "updates many", "servers workers", "at 1s join 2 of node-1",
       "latency 40", "set gossip.fanuot=2", "set detection.toleratedPause=1s", "voters x", "sleep 3", "jitter 2ms",
       "at 1s kill \u{1B}[2J",
     ])

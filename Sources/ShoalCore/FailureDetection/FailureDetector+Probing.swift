@@ -298,7 +298,8 @@ extension FailureDetector {
     let paths = evidence(of: probe, in: context).paths
     let firstPing = probe.region == nil ? probe.sequence : nil
     context.outbox.found(
-      .probeFailed(since: probe.startedAt, paths, witnesses: probe.nackCount, firstPing: firstPing), about: probe.target)
+      .probeFailed(since: probe.startedAt, paths, witnesses: probe.nackCount, firstPing: firstPing), about: probe.target
+    )
     // In a mass failure, a refusal counts against the target, although no member of its region is left as a witness.
     let isSwept = probe.stream == .refusedTwice && sweep?.isRefusal == true && sweep?.isMassFailure == true
     if let region = probe.region, probe.bypass != nil || !isSwept && !blamesTarget(probe, in: context) {

@@ -53,7 +53,8 @@ struct FindingLog {
     ended + ongoing.sorted { $0.key < $1.key }.flatMap(\.value).map { $0.lasting(until: now) }
   }
 
-  private static func finding(_ kind: MemberObservation.Kind, about name: String, at time: Double) -> MemberObservation {
+  private static func finding(_ kind: MemberObservation.Kind, about name: String, at time: Double) -> MemberObservation
+  {
     var finding = MemberObservation(kind, at: time)
     finding.name = name
     return finding

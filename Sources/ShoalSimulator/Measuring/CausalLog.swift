@@ -52,6 +52,7 @@ package final class CausalLog {
 
   /// Virtual time at which the log began.
   package let origin: Duration
+  private let background: Set<EventKind>
   private var steps: [Step] = []
   private var events: Causes
   private var timers: [Causes]
@@ -62,7 +63,10 @@ package final class CausalLog {
   private var isFull: Bool { steps.count >= Self.limit }
 
   /// Begins a log at the present moment of a world.
-  package init(_ world: World) {
+  ///
+  /// - Parameter background: the kinds of events that go on all the time, and that no periodic timer waits for.
+  package init(_ world: World, background: Set<EventKind> = []) {
+    self.background = background
     origin = world.now
     events = Causes(first: world.queue.nextOrder)
     timers = world.nodes.map { Causes(first: $0.engine.timersSet) }
@@ -149,7 +153,9 @@ package final class CausalLog {
     return (cause, timer.purpose == .usual ? .timer(timer.kind) : .purpose(timer.purpose))
   }
 
-  func noteEvent(at node: SimulatedNode) { lastLearned[node.index] = current }
+  func noteEvent(_ kind: EventKind, at node: SimulatedNode) {
+    if !background.contains(kind) { lastLearned[node.index] = current }
+  }
 
   func end(in world: World) {
     if current >= 0 { events.fill(upTo: world.queue.nextOrder, with: current) }

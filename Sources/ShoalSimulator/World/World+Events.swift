@@ -39,7 +39,7 @@ extension World {
     trace.add(event)
     log.add(event, by: node.index, at: clock)
     node.eventsPublished += 1
-    causes?.noteEvent(at: node)
+    causes?.noteEvent(event.kind, at: node)
     if onEvent != nil { unobserved.append((node.name, MeshEvent(event))) }
     if case .stopped(.left(.evicted)) = event { faults.evictionsHeard += 1 }
     if case .reaped(let member) = event { node.sealed?.forget(member.id) }

@@ -8,7 +8,9 @@ extension World {
     guard let latest = node(named: name) else { return }
     machines[Int(latest.machine)].isDiskFull = isFull
     reportDisk(to: latest)
-    guard !isFull, let write = machines[Int(latest.machine)].unkept.take(), write.process == latest.index else { return }
+    guard !isFull, let write = machines[Int(latest.machine)].unkept.take(), write.process == latest.index else {
+      return
+    }
     keep((write.version, write.content), of: latest)
   }
 

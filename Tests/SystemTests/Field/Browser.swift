@@ -46,6 +46,12 @@ final class Browser {
   /// Opens a page and waits until it has loaded.
   func open(_ url: String) throws { try send("url", ["url": url]) }
 
+  /// Gives pages the screen of a phone.
+  func usePhone() throws {
+    let screen: [String: Any] = ["width": 360, "height": 740, "deviceScaleFactor": 2, "mobile": true]
+    try send("goog/cdp/execute", ["cmd": "Emulation.setDeviceMetricsOverride", "params": screen])
+  }
+
   /// Runs a script in each page that is opened later, before the scripts of the page.
   func runFirst(_ script: String) throws {
     // The braces keep the names of this script apart from those of the page.

@@ -139,8 +139,13 @@ extension OutageFieldTests {
             "document.querySelector('.lane i.fault') && !document.querySelector('#matrix').hidden")
           try await browser.until("main", says: "n7\\\"</script>")
           #expect(
-            try browser.consoleErrors() == [] && browser.run("return !document.querySelector('p b, td b')") as Bool)
+            try browser.consoleErrors() == [] && browser.run("return !document.querySelector('p b, td b, h1 b')") as Bool)
         }
+        try browser.usePhone()
+        try browser.open("file://\(network.folder)/incident.html")
+        try await browser.until("h1", says: "Partition: ")
+        let rightEdges = "[...document.querySelectorAll('.lane, h1')].map(part => part.getBoundingClientRect().right)"
+        #expect(try browser.run("return Math.max(...\(rightEdges))") as Double <= 360)
       }
     }
 

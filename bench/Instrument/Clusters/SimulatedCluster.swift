@@ -23,6 +23,10 @@ final class SimulatedCluster: Cluster {
   private var unmeasured: (time: Duration, byProcess: [Traffic]) = (.zero, [])
   /// The names that pictures show in place of `node-0` and so on.
   var aliases: [String: String] = [:]
+  /// The kinds of events that go on beside those that the phases explain.
+  var background: Set<EventKind> = []
+  /// Virtual time at which the cluster had formed; nil until then.
+  private(set) var formedAt: Duration?
 
   /// Largest cluster that forms by real joins. Members of larger ones know each other from the start, unless
   /// there is a quorum or there are roles, which members learn by their joins.
@@ -78,7 +82,7 @@ final class SimulatedCluster: Cluster {
   }
 
   /// Makes the present moment the beginning of the path that `phases(over:)` explains.
-  func logCauses() { world.causes = CausalLog(world) }
+  func logCauses() { world.causes = CausalLog(world, background: background) }
 
   /// Where the time went until the last member knew, which took `seconds`.
   func phases(over seconds: Double) -> [Phase] {
@@ -121,6 +125,7 @@ final class SimulatedCluster: Cluster {
     // Waits until all have the same view again: when many packets are lost, members may declare a healthy one dead for
     // a moment.
     guard world.isOneView || world.run(until: \.isOneView, limit: Self.limit) != nil else { throw noView }
+    formedAt = world.now
   }
 
   private var noView: StepFailure {
@@ -275,7 +280,9 @@ final class SimulatedCluster: Cluster {
       until: { $0.measurement?.updates.allSatisfy { $0.learnedAfter.count >= others } ?? true }, limit: limit)
     return measured.updates.map { update in
       var spread = Spread(copies: update.copies, learnedAfter: update.learnedAfter)
-      if update.learners.count >= others, let last = update.learners.last { spread.phases = phases(of: update, at: last) }
+      if update.learners.count >= others, let last = update.learners.last {
+        spread.phases = phases(of: update, at: last)
+      }
       return spread
     }
   }

@@ -38,7 +38,10 @@ struct BackgroundOptions: ParsableArguments, Sendable {
     guard amidDeploy == 0 || cluster.plan.nodes > SimulatedCluster.undeployed else {
       throw StepFailure("--amid-deploy leaves the first \(SimulatedCluster.undeployed) members running: raise --nodes.")
     }
-    if amidUpdates > 0 { cluster.world.publishUpdates(perSecond: amidUpdates) }
+    if amidUpdates > 0 {
+      cluster.background = [.updated]
+      cluster.world.publishUpdates(perSecond: amidUpdates)
+    }
     if amidDeploy > 0 { cluster.deploy(perSecond: amidDeploy) }
     cluster.run(for: Self.leadTime)
   }

@@ -96,7 +96,7 @@ extension BenchScenario {
   /// Largest number of members in a cluster. Larger clusters were never tried, and no machine has the memory.
   private static var nodeLimit: Int { 100_000 }
 
-  var bytesPerPair: UInt64 { 40 }
+  var bytesPerPair: UInt64 { 35 }
 
   func checkOptions() throws {}
   func configure(_ configuration: inout CoreConfiguration) {}

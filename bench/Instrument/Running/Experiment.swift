@@ -155,7 +155,9 @@ package struct Experiment: Sendable {
         guard let run else { return }
         let seed = scenario.options.seed &+ UInt64(run)
         let cluster = SimulatedCluster(plan, seed: seed)
-        cluster.world.onProgress = { progress.advance(run: run, to: Self.share(done: $0, plan, length: length)) }
+        cluster.world.onProgress = { [unowned cluster] _ in
+          if let share = Self.share(done: cluster, length: length) { progress.advance(run: run, to: share) }
+        }
         let result = Result {
           var samples = try scenario.measure(in: cluster)
           samples.append(cluster.traffic)
@@ -195,9 +197,11 @@ package struct Experiment: Sendable {
   }
 
   /// Estimates the part of a run that is done: by virtual time, or by how much of the cluster the members know.
-  private static func share(done world: World, _ plan: ClusterPlan, length: Double?) -> Double {
-    if let length { return world.now / (.seconds(length) + plan.configuration.detection.probeInterval * 4) }
-    return Double(world.knownMembers) / Double(plan.nodes * plan.nodes)
+  /// Nil while a cluster forms for a scenario of a known length.
+  private static func share(done cluster: SimulatedCluster, length: Double?) -> Double? {
+    let (world, nodes) = (cluster.world, cluster.plan.nodes)
+    guard let length else { return Double(world.knownMembers) / Double(nodes * nodes) }
+    return cluster.formedAt.map { (world.now - $0) / .seconds(length) }
   }
 }
 #endif

@@ -52,7 +52,8 @@ struct Outcome: Sendable {
         + "when the time limit is reached\(falseDeaths ?? "")."
     }
     func after(_ time: Double) -> String { ChartTextFormatter.figure(time, unit: "s") }
-    var sentence = "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
+    var sentence =
+      "All members \(question.knowledge) \(median == 0 ? "at" : "\(after(median)) after") \(question.origin)"
     if let slowest = line.spread?.slowest {
       let worst = slowest.first { $0.percent == 100 }.map { "takes \(after($0.x))" } ?? "never finishes"
       sentence += " (median); the worst of \(ChartTextFormatter.count(count, unit)) \(worst)"

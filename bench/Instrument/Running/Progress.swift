@@ -25,7 +25,7 @@ final class Progress: Sendable {
     /// When the run will end; nil while too little of it is done to tell.
     var end: Double? {
       let done = latest.share - first.share
-      guard done >= 0.1 else { return nil }
+      guard done >= 0.25 else { return nil }
       return latest.time + (latest.time - first.time) / done * (1 - latest.share)
     }
   }
@@ -74,7 +74,9 @@ final class Progress: Sendable {
       let left = max(0, total * (1 + later) - elapsed)
       line += ", about \(Self.text(left)) left"
       if elapsed >= 2, left > Self.longWait, !Self.hasAnnounced.exchange(true, ordering: .relaxed) {
-        Terminal.note("This takes about \(Self.text(left)) more.\(later > 0 && Children.hasLastWords ? " \(Self.interruptHint)" : "")")
+        Terminal.note(
+          "This takes about \(Self.text(left)) more.\(later > 0 && Children.hasLastWords ? " \(Self.interruptHint)" : "")"
+        )
       }
     }
     Terminal.progress(line)

@@ -44,6 +44,7 @@ struct Churn: BenchScenario {
       simulated.onChange = { followed.look(at: $0) }
       reign = followed
     }
+    (cluster as? SimulatedCluster)?.background = [.joined, .admitted]
     try cluster.beginMeasuring()
     let before = try cluster.sent()
     var victims: [String] = []

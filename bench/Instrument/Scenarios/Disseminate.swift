@@ -30,6 +30,8 @@ struct Disseminate: BenchScenario {
     try check("--duration", duration, in: 1...3_600, " seconds")
   }
 
+  var bytesPerPair: UInt64 { rate == 0 ? 12 : 25 }
+
   var question: Question {
     Question(
       event: rate == 0

@@ -20,6 +20,8 @@ struct Pause: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 0.001...3_600, " seconds") }
 
+  var bytesPerPair: UInt64 { 18 }
+
   var question: Question {
     .view(
       "One member\(kind == .process ? "'s process pauses" : "'s machine freezes") for \(ChartTextFormatter.plain(duration)) s",

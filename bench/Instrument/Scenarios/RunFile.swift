@@ -74,9 +74,10 @@ struct RunFile: SimulatedScenario {
   }
 
   var question: Question {
-    let length = (try? cast.length) ?? .zero
+    let length = ((try? cast.length) ?? .zero) + ((try? options.configuration) ?? .lan).calm
     let background = load.updates > 0 ? " amid \(ChartTextFormatter.count(load.updates, "update")) a second" : ""
-    return .view("The faults of \(file.path)\(background)", since: "the end of the faults", length: length / .seconds(1) + 20)
+    return .view(
+      "The faults of \(file.path)\(background)", since: "the end of the faults", length: length / .seconds(1))
   }
 
   func simulate(in cluster: SimulatedCluster) throws -> Samples {

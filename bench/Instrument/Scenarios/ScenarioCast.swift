@@ -96,7 +96,9 @@ struct ScenarioCast {
       topology.map { $0.tags(at: $0.place(of: number)).values.contains(name) } == true
     }
     guard inside.isEmpty else { return inside }
-    if ["servers", "workers"].contains(name.lowercased()) { return try numbers(withRole: name.lowercased(), line: line) }
+    if ["servers", "workers"].contains(name.lowercased()) {
+      return try numbers(withRole: name.lowercased(), line: line)
+    }
     let known = file.names.isEmpty ? "node-0 to node-\(founders - 1)" : ChartTextFormatter.names(file.names)
     throw file.mistake(
       "\(name.prefix(80)) is no member (\(known)), and no zone or region that the lines zones and regions make",

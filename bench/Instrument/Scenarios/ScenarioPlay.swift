@@ -240,7 +240,9 @@ final class ScenarioPlay {
   ) {
     let words = [step.verb.rawValue] + step.details.map(\.rawValue).sorted()
     let end = step.length.map { now + $0 / .seconds(1) }
-    faults.append(OutageReport.Fault(words.joined(separator: " "), style: step.verb.style, members: shown.map(alias), start: now, end: end))
+    faults.append(
+      OutageReport.Fault(
+        words.joined(separator: " "), style: step.verb.style, members: shown.map(alias), start: now, end: end))
     for name in absent { note(change(true), at: name) }
     guard let id, let length = step.length else { return }
     world.after(length) { [weak self] world in

@@ -17,6 +17,9 @@ struct Split: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }
 
+  /// A partition takes far more once its sides declare each other dead.
+  var bytesPerPair: UInt64 { duration > 2 ? 600 : 15 }
+
   var question: Question {
     .view(
       "A network partition cuts off 30 % of the members for \(duration) s", since: "the partition's end",

@@ -22,6 +22,8 @@ struct Steady: BenchScenario {
 
   func checkOptions() throws { try check("--duration", duration, in: 1...86_400, " seconds") }
 
+  var bytesPerPair: UInt64 { 12 }
+
   var question: Question {
     Question(
       event: "An idle cluster for \(duration) s", knowledge: "send at most this much", origin: "traffic of a member",

@@ -36,6 +36,7 @@ final class SteadyUpdates {
     interval = .seconds(1) / rate
     stride = 1 + Int(length / interval) / min(Self.sampleLimit, max(10, Self.arrivalLimit / cluster.plan.nodes))
     random = PRNG(seed: StableHash.combine(cluster.world.seed, 0x75706474))
+    cluster.background = [.updated]
     cluster.logCauses()
     publish()
   }

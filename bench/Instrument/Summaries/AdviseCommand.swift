@@ -16,7 +16,9 @@ struct AdviseCommand: ParsableCommand {
       Example: shoal-bench advise --nodes 500 --latency 40ms --loss 0.02 --quorum 3
       """)
 
-  @Option(name: [.long, .customLong("members")], parsing: .unconditional, help: "How many members: one number, since advise compares settings only.")
+  @Option(
+    name: [.long, .customLong("members")], parsing: .unconditional,
+    help: "How many members: one number, since advise compares settings only.")
   var nodes = 100
 
   @OptionGroup var network: NetworkOptions

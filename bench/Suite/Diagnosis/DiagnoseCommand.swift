@@ -33,6 +33,9 @@ struct DiagnoseCommand: ParsableCommand {
   @Option(help: "How many members. Default: a random number.")
   var nodes: Int?
 
+  @Flag(help: "Leave out workers, slow links, full disks and wrong keys.")
+  var basic = false
+
   @OptionGroup var output: Output
 
   func validate() throws {
@@ -46,8 +49,10 @@ struct DiagnoseCommand: ParsableCommand {
     try output.begin()
     let results = Mutex<[Result<GradedIncident, any Error>]>([])
     let progress = Progress(label: "", runs: runs)
-    DispatchQueue.concurrentPerform(iterations: runs) { [seed, faults, nodes] run in
-      let result = Result { try GradedIncident(seed: seed &+ UInt64(run), faults: faults, nodes: nodes) }
+    DispatchQueue.concurrentPerform(iterations: runs) { [seed, faults, nodes, basic] run in
+      let result = Result {
+        try GradedIncident(seed: seed &+ UInt64(run), faults: faults, nodes: nodes, isBasic: basic)
+      }
       results.withLock { $0.append(result) }
       progress.finish(run: run)
     }
@@ -59,7 +64,7 @@ struct DiagnoseCommand: ParsableCommand {
       ]
       for (metric, holds) in zip(Self.metrics, facts) { samples.add(metric, holds ? 1 : 0) }
     }
-    let options = "--faults \(faults)\(nodes.map { " --nodes \($0)" } ?? "")"
+    let options = "--faults \(faults)\(nodes.map { " --nodes \($0)" } ?? "")\(basic ? " --basic" : "")"
     let text = "\(Self.summary(of: incidents))\n\n\(Self.confusion(in: incidents))"
     output.file.say(runs == 1 ? "\(incidents[0].details)\n\n\(text)" : text)
     let mistakes: [(String, (GradedIncident) -> Bool)] = [

@@ -28,8 +28,8 @@ struct GradedIncident: Sendable {
 
   var isRight: Bool { !blamesHealthy && verdicts.allSatisfy { $0.titles == $0.kind.titles } }
 
-  init(seed: UInt64, faults: Int, nodes: Int?) throws {
-    let staged = StagedIncident(seed: seed, faults: faults, nodes: nodes)
+  init(seed: UInt64, faults: Int, nodes: Int?, isBasic: Bool) throws {
+    let staged = StagedIncident(seed: seed, faults: faults, nodes: nodes, isBasic: isBasic)
     let (truth, cluster) = try Self.play(
       ScenarioFile(staged.text, path: "seed \(seed)"), seed: seed, keepsObservations: true)
     guard let record = cluster.world.incidentRecord(seconds: truth.seconds, at: staged.reporter) else {

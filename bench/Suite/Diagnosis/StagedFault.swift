@@ -29,6 +29,9 @@ struct StagedFault {
     case wrongKey = "wrong key"
     case workersGone = "most members are workers that stay silent"
 
+    /// Whether the fault shows only in failed probes and late timers, in a cluster of equal members.
+    var isBasic: Bool { ![.delay, .disk, .wrongKey, .workersGone].contains(self) }
+
     /// The number of members that the fault needs at least.
     var victims: Int { [.rack, .partition, .link].contains(self) ? 2 : [.allLinks, .loss].contains(self) ? 0 : 1 }
 
@@ -108,8 +111,10 @@ struct StagedIncident {
 
   private static let servers = ["node-0", "node-1", "node-2"]
 
-  /// - Parameter nodes: nil for 3 to 200 members, and at least 5 for two faults.
-  init(seed: UInt64, faults count: Int, nodes: Int?) {
+  /// - Parameters:
+  ///   - nodes: nil for 3 to 200 members, and at least 5 for two faults.
+  ///   - isBasic: whether there are only basic faults, and no workers.
+  init(seed: UInt64, faults count: Int, nodes: Int?, isBasic: Bool) {
     var random = PRNG(seed: StableHash.combine(seed, UInt64(count)))
     let sizes = [3, 4, 5, 5, 7, 7, 9, 12, 20, 35, 60, 100, 200].filter { $0 > 2 * count }
     let nodes = nodes ?? sizes[random.below(sizes.count)]
@@ -117,7 +122,7 @@ struct StagedIncident {
     random.shuffle(&free)
     // The coordinator is the first victim in a third of the incidents.
     if random.below(3) == 0, let place = free.firstIndex(of: "node-0") { free.swapAt(0, place) }
-    let hasWorkers = nodes > Self.servers.count && random.below(2) == 0
+    let hasWorkers = !isBasic && nodes > Self.servers.count && random.below(2) == 0
     let mayLoseWorkers = hasWorkers && count == 1 && nodes >= 2 * Self.servers.count
     var (faults, spare) = ([StagedFault](), (nodes - 1) / 2)
     for number in 0..<count {
@@ -125,7 +130,7 @@ struct StagedIncident {
       // A cut of all links hides any other fault, and a second loss cannot be told from the first.
       let kinds = StagedFault.Kind.allCases.filter { kind in
         (kind.victims <= room || kind == .link && count == 1) && (count == 1 || kind != .allLinks)
-          && (kind != .workersGone || mayLoseWorkers)
+          && (kind != .workersGone || mayLoseWorkers) && (kind.isBasic || !isBasic)
           && !(kind.titles == ["loss"] && faults.contains { $0.kind.titles == ["loss"] })
       }
       let kind = kinds[random.below(kinds.count)]

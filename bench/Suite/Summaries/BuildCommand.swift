@@ -9,8 +9,8 @@ struct BuildCommand: ParsableCommand {
     commandName: "build",
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
-      Run it in the project's folder. agent, demo and quick are targets of make, and baseline is make agent of release \
-      0.4.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if it is empty. \
+      Run it in the project's folder. agent, demo and quick are targets of make, and picture is README's make bench. \
+      baseline and released-agent are make agent of releases 0.4.0 and 0.6.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if it is empty. \
       ci-after-green and ci-after-red measure the second of two runs with your cache. \
       The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare.
       Example: shoal-bench build swift-test
@@ -22,7 +22,8 @@ struct BuildCommand: ParsableCommand {
     case referenceAgent = "reference-agent"
     case referenceQuick = "reference-quick"
     case referenceCI = "reference-ci"
-    case agent, demo, quick
+    case releasedAgent = "released-agent"
+    case agent, demo, quick, picture
     case swiftTest = "swift-test"
     case ci
     case cachedCI = "ci-cached"
@@ -31,7 +32,9 @@ struct BuildCommand: ParsableCommand {
 
     var command: String {
       switch self {
-      case .baseline, .referenceAgent, .agent: "make agent"
+      case .baseline, .referenceAgent, .releasedAgent, .agent: "make agent"
+      case .picture:
+        #"make bench ARGS="disseminate --nodes 1000 --latency 40ms --jitter 5ms --loss 0.02 --svg convergence.svg""#
       case .demo: "make demo"
       case .referenceQuick, .quick: "make quick"
       case .swiftTest: "swift test"
@@ -47,7 +50,9 @@ struct BuildCommand: ParsableCommand {
       case .afterGreen: (".ci/run", " after a green run")
       // A broken link fails a test of the manual, and changes nothing that is compiled.
       case .afterRed: ("sh -c 'echo \"[a](missing.md)\" >>README.md && ! .ci/run'", " after a red run")
-      case .baseline, .referenceAgent, .referenceQuick, .referenceCI, .agent, .demo, .quick, .swiftTest, .ci: nil
+      case .baseline, .referenceAgent, .referenceQuick, .referenceCI, .releasedAgent, .agent, .demo, .quick, .picture,
+        .swiftTest, .ci:
+        nil
       }
     }
 
@@ -56,7 +61,8 @@ struct BuildCommand: ParsableCommand {
       switch self {
       case .baseline: ("70d7164a", " of release 0.4.0")
       case .referenceAgent, .referenceQuick, .referenceCI: (BuildCommand.reference, " of \(BuildCommand.reference)")
-      case .agent, .demo, .quick, .swiftTest, .ci, .cachedCI, .afterGreen, .afterRed: ("HEAD", "")
+      case .releasedAgent: ("1ee590fa", " of release 0.6.0")
+      case .agent, .demo, .quick, .picture, .swiftTest, .ci, .cachedCI, .afterGreen, .afterRed: ("HEAD", "")
       }
     }
   }
