@@ -145,7 +145,8 @@ extension OutageFieldTests {
         try browser.open("file://\(network.folder)/incident.html")
         try await browser.until("h1", says: "Partition: ")
         let rightEdges = "[...document.querySelectorAll('.lane, h1')].map(part => part.getBoundingClientRect().right)"
-        #expect(try browser.run("return Math.max(...\(rightEdges))") as Double <= 360)
+        let width: Double = try browser.run("return Math.max(...\(rightEdges))")
+        #expect(width <= 360)
       }
     }
 
