@@ -10,8 +10,8 @@ extension IncidentAnalysis {
 
   mutating func addFindings() {
     let impairments: [(MemberObservation.Kind, IncidentCause.Detail, fault: String, evidence: String)] = [
-      (.diskFailed, .disk, "fill-disk", "it reported that it could not write to its disk"),
-      (.checkFailed, .check, "", "it reported that the health check of its service failed"),
+      (.diskFailed, .disk, "fill-disk", "writes to the disk failed, or did not end within 2 s"),
+      (.checkFailed, .check, "", "the health check of the service failed"),
     ]
     for (kind, detail, fault, evidence) in impairments {
       for (name, spans) in times(of: kind).sorted(by: { $0.key < $1.key }) {

@@ -98,6 +98,20 @@ extension IncidentAnalysis {
     }
   }
 
+  /// Dates the fault of a process without a record anew, if the members that missed it first were cut off themselves.
+  mutating func correctBeginnings() {
+    let cuts = causes.filter { $0.kind == .partition && $0.isAbsence && !$0.members.isEmpty }
+    func isCutOff(_ miss: Reachability.Miss) -> Bool {
+      cuts.contains { $0.touches(miss.observer, from: miss.start, to: miss.start + period) }
+    }
+    for (place, misses) in datedByMisses where misses.first.map(isCutOff) == true {
+      guard let first = misses.first(where: { !isCutOff($0) && !$0.isSecondHand }) else { continue }
+      let cause = causes[place]
+      let latest = cause.end ?? restart(of: cause.members[0], after: cause.start).map { $0 - 0.1 } ?? .infinity
+      causes[place].start = max(cause.start, min(onset(first.start), latest))
+    }
+  }
+
   /// Whether only members that held a process dead have seen it leave.
   private func isEvictedAfterDeath(_ id: NodeID, _ missed: [Reachability.Miss]) -> Bool {
     let judges = Set(missed.filter(\.isDeath).map(\.observer))
@@ -128,6 +142,7 @@ extension IncidentAnalysis {
     }
     missed += model.take { $0.id == id && $0.last >= first.start }
     let start = onset(first.start)
+    datedByMisses.append((causes.count, missed.filter { $0.start >= first.start }.sorted { $0.start < $1.start }))
     if missed.paths.contains(.stalled) {
       let evidence = "\(missed.observers) missed it, but its machine answered"
       guard hasSuccessor || missed.paths.contains(.refused) else {

@@ -14,6 +14,8 @@ struct IncidentAnalysis {
   var causes: [IncidentCause] = []
   /// The estimated share of lost packets, for each cause of the kind `loss`.
   var losses: [(cause: IncidentCause, share: Double)] = []
+  /// The causes of processes without a record, by their places in `causes`, with the misses that date them.
+  var datedByMisses: [(place: Int, misses: [Reachability.Miss])] = []
 
   init(_ record: IncidentRecord) {
     (self.record, histories, period) = (record, record.allHistories, record.probeInterval)
@@ -27,6 +29,7 @@ struct IncidentAnalysis {
     explainLoss()
     explainBlockedUDP()
     explainCuts()
+    correctBeginnings()
     explainDetours()
     addFindings()
     mergeCauses()
@@ -97,7 +100,8 @@ extension IncidentRecord {
 
   /// The number of voters; 0 without a quorum.
   var voterCount: Int {
-    setting("coordination.quorum").flatMap { Int($0.trimmingPrefix("expectedSize:")) } ?? voters.count
+    let size = setting("coordination.quorum").flatMap { Int($0.trimmingPrefix("expectedSize:")) }
+    return min(max(0, size ?? voters.count), Quorum.seatLimit)
   }
 
   /// Whether a member that has answered holds a term under a quorum. It then reaches a majority of the voters.

@@ -54,8 +54,8 @@ struct OutageCauses {
       return cause.members.flatMap { name -> [ClosedRange<Double>] in
         let down = downtime(of: name, from: cause.start)
         let noticed = deaths[name]?.first { down.contains($0.time) }?.time ?? cause.start
-        let own = [start...noticed + recovery]
-        return workers.contains(name) ? own : own + lostQuorum.intersection([down])
+        guard workers.contains(name) else { return [start...noticed + recovery] + lostQuorum.intersection([down]) }
+        return [start...noticed + (cause.isPlanned ? period : recovery)]
       }
     }
   }

@@ -57,11 +57,8 @@ package struct OutageMeter {
     if time >= measuredUntil + Self.shortestSpan / 5 { measure(until: time) }
     switch change {
     case .starts:
-      for observer in members.keys where members[observer]?.gone.contains(name) == true {
-        hold(name, gone: false, at: observer)
-      }
-      accusers[name] = nil
-      dead.remove(name)
+      // The others do not hear of a process that starts while it is cut off.
+      if members[name]?.cuts ?? 0 == 0 { forgetEnd(of: name) }
       update(name) { ($0.isDown, $0.stalls, $0.followed, $0.gone) = (false, 0, nil, []) }
     case .ends:
       for subject in members[name]?.gone ?? [] { accusers[subject]?.remove(name) }
@@ -100,6 +97,14 @@ package struct OutageMeter {
       outage[keyPath: spans].removeAll { $0.end - $0.start < Self.shortestSpan }
     }
     return outage
+  }
+
+  private mutating func forgetEnd(of name: String) {
+    for observer in members.keys where members[observer]?.gone.contains(name) == true {
+      hold(name, gone: false, at: observer)
+    }
+    accusers[name] = nil
+    dead.remove(name)
   }
 
   private mutating func hold(_ subject: String, gone: Bool, at name: String) {

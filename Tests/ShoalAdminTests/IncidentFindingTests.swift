@@ -78,6 +78,8 @@ import Testing
     try #require(report.outage?.withoutTerm.seconds ?? 0 > 25)
     #expect(Set(report.causes.filter { $0.has(.disk) }.flatMap(\.members)) == ["node-1", "node-2"])
     #expect(report.unexplained == [])
+    let repair = try #require(report.causes.first { $0.kind == .restart }).start
+    #expect(report.causes.filter { $0.has(.disk) }.allSatisfy { abs(($0.end ?? 0) - repair) < 3 }, "\(report.causes)")
     #expect(try await output(of: report.record).heading?.hasPrefix("Failing disk: node-") == true)
 
     var record = report.record
@@ -85,6 +87,24 @@ import Testing
     #expect(IncidentReport(record).unexplained.seconds > 15)
     let (text, heading) = try await output(of: record)
     #expect(text.contains("Nothing in the records explains") && heading?.contains("nothing") == true, "\(text)")
+  }
+
+  @Test("a disk that works again is not reported as failing while it is on probation")
+  func probation() async throws {
+    let record = try await TestCluster.run(members: 3) {
+      $0.coordination.quorum = .expectedSize(3)
+    } test: { cluster in
+      try await cluster.run(for: .seconds(30))
+      cluster.setDisk(of: 1, isFailing: true)
+      await cluster.crash(0)
+      try await cluster.run(for: .seconds(15))
+      cluster.setDisk(of: 1, isFailing: false)
+      try await cluster.run(for: .seconds(5))
+      #expect(cluster[1].myself.impairments == .disk)
+      return await cluster[2].collectRecord(seconds: 25)
+    }
+    let disk = try #require(IncidentReport(record).causes.first { $0.has(.disk) })
+    #expect((20...22).contains(disk.end ?? 0), "\(disk)")
   }
 
   @Test("planned stops of most servers explain the whole outage")
@@ -95,6 +115,9 @@ import Testing
       for member in [0, 2] { _ = try await cluster.restart(member) }
     }
     #expect(report.outage?.withoutCoordinator.seconds ?? 0 > 35 && report.unexplained == [])
+    var absurd = report.record
+    absurd.settings = ["coordination.quorum=expectedSize:\(Int.max)"]
+    #expect(IncidentReport(absurd).causes.count == report.causes.count)
   }
 
   @Test("failed checks are causes, and a pool is empty only while all of its members fail")

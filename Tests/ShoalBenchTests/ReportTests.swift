@@ -9,7 +9,7 @@ import Testing
     let document = try #require(try JSONSerialization.jsonObject(with: json) as? [String: Any])
     let keys: Set = [
       "scenario", "command", "transport", "nodes", "seed", "runs", "preset", "machine", "version", "valid", "metrics",
-      "by_run", "phases",
+      "by_run", "phases", "worst_phases",
     ]
     #expect(Set(document.keys) == keys)
     #expect(document["command"] as? String == "shoal-bench detect --nodes 5 --runs 3 --loss 0.05 --without jury")

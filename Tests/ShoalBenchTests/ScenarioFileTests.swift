@@ -55,10 +55,24 @@ import Testing
     arguments: [
       "at 5s cut 2 of servers for 30s", "at 5s cut node-0 node-1 for 30s",
       "at 1s fill-disk node-1 node-2 for 34s\nat 5s leave node-0\nat 35s start node-0",
+      "at 1s fill-disk node-1 node-2 for 34s\nat 2s fill-disk servers for 1s\nat 5s leave node-0\nat 35s start node-0",
     ])
   func servers(faults: String) async throws {
     let report = try await report("members 20\nservers 3\n\(faults)")
     #expect((27...36).contains(report.figures(.noCoordinator).p50 ?? 0) && report.figures(.overlap).max == 0)
+  }
+
+  @Test(
+    "the others are right to hold a member dead that restarts while it is cut off", arguments: ["cut", "wrong-key"])
+  func restartAmidCut(fault: String) async throws {
+    let report = try await report("members 6\nat 1s \(fault) node-3 for 20s\nat 5s restart node-3")
+    #expect(report.figures(.wrongViews).max ?? 99 < 9)
+  }
+
+  @Test("a file with too many updates is refused")
+  func manyUpdates() async throws {
+    let result = try await run("members 6\nupdates 1000\nat 190h crash 1")
+    #expect(result.status == 64 && result.errors.contains("more than 1,000,000 updates"), "\(result.errors)")
   }
 
   @Test("updates go on during a fault, and reach a member that was cut off when it is back")
@@ -200,7 +214,7 @@ import Testing
       "at 1s join all", "at 1s join 5000", "servers node-99", "servers node-1 node-2", "observed weather",
       "observed until 9s",
       "observed failovers -1", "at 1s kill servers", "at 1s kill 9 of node-1 node-2", "at 1s kill 1 of", "updates -1",
-      "updates many", "servers workers", "at 1s join 2 of node-1",
+      "updates many", "servers workers", "at 1s join 2 of node-1", "at 1s wrong-key all",
       "latency 40", "set gossip.fanuot=2", "set detection.toleratedPause=1s", "voters x", "sleep 3", "jitter 2ms",
       "at 1s kill \u{1B}[2J",
     ])

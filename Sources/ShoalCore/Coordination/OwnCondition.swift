@@ -9,7 +9,7 @@
 /// impairments themselves, and move only to members that can take them.
 struct OwnCondition {
   /// How long a disk must work before it no longer counts as impaired. A failure that has just ended often returns.
-  private static let diskProbation = Nanoseconds.seconds(10)
+  static let diskProbation = Nanoseconds.seconds(10)
   /// Probe periods without a coordinator after which an election strategy is taken to need this member.
   private static let vacancyLimit = 5
 
@@ -23,6 +23,9 @@ struct OwnCondition {
   private var hasBlankVote = false
 
   init(_ impairments: Impairments) { self.impairments = impairments }
+
+  /// Since when the disk works again, while it still counts as impaired.
+  var diskWorksSince: Instant? { diskReturnsAt.map { Instant(nanoseconds: $0.nanoseconds - Self.diskProbation) } }
 
   /// Whether the last candidate has just gone while this member is impaired, so that it must decide again at once.
   mutating func isCalledBack(in context: borrowing EngineContext) -> Bool {

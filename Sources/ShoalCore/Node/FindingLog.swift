@@ -28,9 +28,9 @@ struct FindingLog {
       let known = former.first { $0.kind == kind }
       if present.contains(impairment) {
         lasting.append(known ?? Self.finding(kind, about: member.name, at: now))
-      } else if var finding = known?.lasting(until: now) {
-        finding.endedAfter = finding.seconds
-        add(finding)
+      } else if let known {
+        let isAfterProbation = impairment == .disk && member.status.isLiving
+        add(known.ended(at: isAfterProbation ? now - Double(OwnCondition.diskProbation) / 1e9 : now))
       }
     }
     if !lasting.isEmpty, isOwn || ongoing.count < Self.memberLimit { ongoing[member.id] = lasting }
@@ -49,8 +49,16 @@ struct FindingLog {
   }
 
   /// All findings. Those that go on last until now.
-  func all(at now: Double) -> [MemberObservation] {
-    ended + ongoing.sorted { $0.key < $1.key }.flatMap(\.value).map { $0.lasting(until: now) }
+  ///
+  /// - Parameter repair: the observer and the time, if its disk works again but still counts as impaired.
+  func all(at now: Double, repair: (id: NodeID, time: Double)?) -> [MemberObservation] {
+    let lasting = ongoing.sorted { $0.key < $1.key }.flatMap { id, findings in
+      findings.map { finding in
+        guard let repair, repair.id == id, finding.kind == .diskFailed else { return finding.lasting(until: now) }
+        return finding.ended(at: repair.time)
+      }
+    }
+    return ended + lasting
   }
 
   private static func finding(_ kind: MemberObservation.Kind, about name: String, at time: Double) -> MemberObservation
@@ -63,5 +71,13 @@ struct FindingLog {
   private mutating func add(_ finding: MemberObservation) {
     if ended.count == Self.limit { ended.removeFirst() }
     ended.append(finding)
+  }
+}
+
+extension MemberObservation {
+  fileprivate func ended(at end: Double) -> MemberObservation {
+    var finding = lasting(until: max(time, end))
+    finding.endedAfter = finding.seconds
+    return finding
   }
 }

@@ -254,7 +254,8 @@ package struct ObservationLog {
     if let length = engine.detector.unusualSilence(at: now, in: engine.context) {
       ongoing.append(silence(of: length, endedBy: nil, at: end, of: engine))
     }
-    ongoing += findings.all(at: end)
+    let repair = engine.condition.diskWorksSince.map { (engine.myself.id, Self.seconds($0.nanoseconds)) }
+    ongoing += findings.all(at: end, repair: repair)
     let former = observations.last { $0.time < start && $0.kind == .coordinator }
     var history = ObservationHistory(name: engine.myself.name, id: engine.myself.id)
     (history.started, history.completeFrom) = (started ?? 0, dropped.time > 0 ? dropped.time : start)

@@ -139,7 +139,8 @@ extension OutageFieldTests {
             "document.querySelector('.lane i.fault') && !document.querySelector('#matrix').hidden")
           try await browser.until("main", says: "n7\\\"</script>")
           #expect(
-            try browser.consoleErrors() == [] && browser.run("return !document.querySelector('p b, td b, h1 b')") as Bool)
+            try browser.consoleErrors() == []
+              && browser.run("return !document.querySelector('p b, td b, h1 b')") as Bool)
         }
         try browser.usePhone()
         try browser.open("file://\(network.folder)/incident.html")

@@ -112,7 +112,7 @@ struct ScenarioStep: Sendable {
     if let word = details.subtracting(allowed).map(\.rawValue).min() ?? (peers != nil && !verb.hitsLinks ? "from" : nil)
     {
       throw ValidationError(
-        "\"\(word)\" does not apply to \(verb); leave it out, or put a member of that name in quotes")
+        "\"\(word)\" does not apply to \(verb.rawValue); leave it out, or put a member of that name in quotes")
     }
     let rivals: [[Detail]] = [[.inbound, .outbound], [.udp, .tcp, .rejecting]]
     if let both = rivals.map({ $0.filter(details.contains) }).first(where: { $0.count > 1 }) {
@@ -120,6 +120,9 @@ struct ScenarioStep: Sendable {
     }
     guard repeats.count == 1 || repeats.period > (length ?? .zero) && (length != nil || !verb.lasts) else {
       throw ValidationError("a fault must end before it is repeated; give \"for\" a shorter time than \"repeat\"")
+    }
+    if verb == .wrongKey, case .all = targets {
+      throw ValidationError("all members would share the wrong key, so nothing would change; name some of them")
     }
     guard verb == .join else { return }
     switch targets {
@@ -143,7 +146,9 @@ struct ScenarioStep: Sendable {
     if words.count > 2, !words[1].isQuoted, words[1].text.lowercased() == "of" {
       let amount = try targets([first])
       switch amount {
-      case .share, .count: return .part(amount, of: try names(Array(words.dropFirst(2))))
+      case .share, .count:
+        if words.count == 3, case .all = try targets([words[2]]) { return amount }
+        return .part(amount, of: try names(Array(words.dropFirst(2))))
       case .all, .coordinator, .names, .part: break
       }
     }

@@ -59,7 +59,11 @@ struct RunFile: SimulatedScenario {
 
   func checkOptions() throws {
     try options.files.checkApart(from: [options.output.json, file.path])
-    _ = try cast
+    guard try cast.length / .seconds(1) * Double(load.updates) <= Double(SteadyUpdates.limit) else {
+      throw ValidationError(
+        "\(file.path) would play more than \(ChartTextFormatter.grouped(SteadyUpdates.limit)) updates; lower their rate, or end the faults sooner"
+      )
+    }
   }
 
   func configure(_ configuration: inout ShoalCore.CoreConfiguration) {

@@ -31,6 +31,8 @@ final class ScenarioPlay {
   private var idleLines: [Int] = []
   /// For each member that is down, the place of its fault in `faults`.
   private var down: [String: Int] = [:]
+  /// How many full disks and wrong keys each member has now, since such faults may overlap.
+  private var toggled: [ScenarioStep.Verb: [String: Int]] = [:]
   /// When each member last saw a member come, go or return, or be suspected.
   private var lastChanges: [String: Duration] = [:]
   private var lastChange = Duration.zero
@@ -140,7 +142,11 @@ final class ScenarioPlay {
 
   private func canHit(_ name: String, by verb: ScenarioStep.Verb) -> Bool {
     guard let node = world.node(named: name) else { return verb == .join }
-    return verb == .start ? !runs(name) || node.engine.phase == .leaving : verb == .restart || runs(name)
+    switch verb {
+    case .start: return !runs(name) || node.engine.phase == .leaving
+    case .restart, .fillDisk, .wrongKey: return true
+    case .crash, .kill, .leave, .join, .pause, .freeze, .slow, .cut, .lose, .delay: return runs(name)
+    }
   }
 
   /// The members that a fault hits now. Random ones are drawn among those that it can hit.
@@ -182,20 +188,25 @@ final class ScenarioPlay {
     case .cut, .lose, .delay: impairLinks(step, of: names, peers: peers)
     case .fillDisk:
       hold(nil, step, shown: names)
-      toggle(names, for: step.length) { $0.setDisk(isFull: $2, of: $1) }
+      toggle(step, of: names) { $0.setDisk(isFull: $2, of: $1) }
     case .wrongKey:
       let rest = Set(cast.all).subtracting(names).sorted()
       let id = world.begin(.dropsTCP, on: .between(.named(names), and: .named(rest)))
       hold(id, step, shown: names, absent: smallerSide(names, rest))
-      toggle(names, for: step.length) { $0.setKey(isWrong: $2, of: $1) }
+      toggle(step, of: names) { $0.setKey(isWrong: $2, of: $1) }
     }
   }
 
-  /// Switches a fault of some members on, and off again when its time is over.
-  private func toggle(_ names: [String], for length: Duration?, _ set: @escaping (World, String, Bool) -> Void) {
+  /// Switches a fault of some members on, and off again when the last fault of its kind is over there.
+  private func toggle(_ step: ScenarioStep, of names: [String], _ set: @escaping (World, String, Bool) -> Void) {
     for name in names {
+      toggled[step.verb, default: [:]][name, default: 0] += 1
       set(world, name, true)
-      if let length { world.after(length) { set($0, name, false) } }
+      guard let length = step.length else { continue }
+      world.after(length) { [weak self] world in
+        self?.toggled[step.verb]?[name]? -= 1
+        if self?.toggled[step.verb]?[name] == 0 { set(world, name, false) }
+      }
     }
   }
 

@@ -15,6 +15,8 @@ final class SteadyUpdates {
     func validate() throws { try check("--updates", updates, in: 0...1_000) }
   }
 
+  /// Most updates that a file may ask for in one run.
+  static let limit = 1_000_000
   /// Approximate number of updates that are measured in a run, and of their arrivals. Beyond them, some are skipped.
   private static let (sampleLimit, arrivalLimit) = (1_000, 500_000)
 
