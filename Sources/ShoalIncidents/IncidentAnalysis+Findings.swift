@@ -41,9 +41,14 @@ extension IncidentAnalysis {
     return times.mapValues { $0.merged() }
   }
 
-  /// Names the absent members whose packets were rejected. Such a member rejects the others too, but those are not absent.
+  /// Names the absent members whose packets were rejected. A member with a wrong key rejects the others too, so the
+  /// rejections by members that were cut off do not count.
   private mutating func addMismatches() {
-    let byName = Dictionary(grouping: observations(.rejected)) { $0.seen.name ?? "" }
+    let cuts = causes.filter(\.isAbsence)
+    let trusted = observations(.rejected).filter { observer, seen in
+      !cuts.contains { $0.touches(observer, from: seen.time, to: seen.time) }
+    }
+    let byName = Dictionary(grouping: trusted) { $0.seen.name ?? "" }
     for (name, all) in byName.sorted(by: { $0.key < $1.key }) {
       for (_, absence) in absences(of: name) {
         let rejections = all.filter { absence.overlaps($0.seen.time...$0.seen.lastTime) }

@@ -190,6 +190,23 @@ import Testing
     #expect(report.causes[1].evidence.hasSuffix("its key differs"))
   }
 
+  @Test("a member that is cut off cannot blame another absent member for its key")
+  func rejectedByOutsider() async throws {
+    var record = try await incident { cluster, _ in
+      await cluster.crash(6)
+      cluster.partition([7], from: 0..<7)
+      try await cluster.run(for: .seconds(20))
+      cluster.heal()
+    }.record
+    var rejection = MemberObservation(.rejected, at: 20)
+    (rejection.name, rejection.differs) = ("node-6", "key")
+    for (observer, count) in [("node-7", 0), ("node-5", 1)] {
+      let place = try #require(record.histories.firstIndex { $0.name == observer })
+      record.histories[place].observations.append(rejection)
+      #expect(IncidentReport(record).causes.count { $0.has(.mismatch) } == count)
+    }
+  }
+
   @Test("causes that overlap the outage come first, and harmless slowness is not replayed")
   func order() async throws {
     var record = try await incident { cluster, _ in
