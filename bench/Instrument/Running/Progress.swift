@@ -22,10 +22,11 @@ final class Progress: Sendable {
     let first: (time: Double, share: Double)
     var latest: (time: Double, share: Double)
 
-    /// When the run will end; nil while too little of it is done to tell.
+    /// When the run will end; nil before half of it is done. Most of the work may lie at the beginning, and an
+    /// estimate from the half is at most twice too long.
     var end: Double? {
       let done = latest.share - first.share
-      guard done >= 0.25 else { return nil }
+      guard done >= 0.5 else { return nil }
       return latest.time + (latest.time - first.time) / done * (1 - latest.share)
     }
   }
