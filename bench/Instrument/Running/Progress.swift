@@ -16,23 +16,8 @@ final class Progress: Sendable {
   private let began = ContinuousClock.now
   private let state = Mutex(State())
 
-  /// A run that is under way. Times are seconds since `began`, and shares go from 0 to 1.
-  private struct Run {
-    /// The first report of the run. Setting up the members has taken the time before it.
-    let first: (time: Double, share: Double)
-    var latest: (time: Double, share: Double)
-
-    /// When the run will end; nil before half of it is done. Most of the work may lie at the beginning, and an
-    /// estimate from the half is at most twice too long.
-    var end: Double? {
-      let done = latest.share - first.share
-      guard done >= 0.5 else { return nil }
-      return latest.time + (latest.time - first.time) / done * (1 - latest.share)
-    }
-  }
-
   private struct State {
-    var going: [Int: Run] = [:]
+    var going: [Int: RunProgress] = [:]
     var finished = 0
   }
 
@@ -51,7 +36,7 @@ final class Progress: Sendable {
   /// - Parameter share: an estimate of the part of the run that is done.
   func advance(run: Int, to share: Double) {
     let report = (time: elapsed, share: min(0.95, share))
-    state.withLock { $0.going[run, default: Run(first: report, latest: report)].latest = report }
+    state.withLock { $0.going[run, default: RunProgress(first: report)].latest = report }
     show()
   }
 
