@@ -31,13 +31,18 @@ struct BaselineTests {
       """)
   }
 
-  private static func play(_ seeds: Range<Int>) -> [ScenarioOutcome] {
+  /// Returns the outcomes of scenarios in the order of their seeds.
+  private static func play(_ seeds: Range<Int>, storesOnDisk: Bool = false) -> [ScenarioOutcome] {
     let outcomes = Mutex([ScenarioOutcome]())
     DispatchQueue.concurrentPerform(iterations: seeds.count) { position in
-      let outcome = Scenario(seed: UInt64(seeds.lowerBound + position)).playOnce()
+      let outcome = Scenario(seed: UInt64(seeds.lowerBound + position), storesOnDisk: storesOnDisk).playOnce()
       outcomes.withLock { $0.append(outcome) }
     }
-    return outcomes.withLock { $0 }
+    return outcomes.withLock { $0 }.sorted { $0.seed < $1.seed }
+  }
+
+  private static func line(of outcome: ScenarioOutcome) -> String {
+    "\(outcome.seed) \(String(outcome.traceHash, radix: 16)) \(outcome.eventsHandled)"
   }
 
   @Test(
@@ -45,10 +50,17 @@ struct BaselineTests {
     .enabled(if: isOptimised))
   func traces() throws {
     let isWhole = Self.isWriting || LongSearch.isOn
-    let sorted = Self.play(1..<(isWhole ? 501 : 31)).sorted { $0.seed < $1.seed }
-    let traces = sorted.map { "\($0.seed) \(String($0.traceHash, radix: 16)) \($0.eventsHandled)" }
-    let counts = sorted.reduce(FaultCounts()) { $0 + $1.faults }.all.map { "\($0.name): \($0.count)" }
+    let outcomes = Self.play(1..<(isWhole ? 501 : 31))
+    let traces = outcomes.map(Self.line)
+    let counts = outcomes.reduce(FaultCounts()) { $0 + $1.faults }.all.map { "\($0.name): \($0.count)" }
     try Self.compare(isWhole ? traces + counts : traces, with: "traces.txt", isWhole: isWhole)
+  }
+
+  @Test("random scenarios with stores on disk have the traces that they had", .enabled(if: isOptimised))
+  func stores() throws {
+    let isWhole = Self.isWriting || LongSearch.isOn
+    let outcomes = Self.play(1..<(isWhole ? 201 : 6), storesOnDisk: true)
+    try Self.compare(outcomes.map(Self.line), with: "stores.txt", isWhole: isWhole)
   }
 
   @Test("a thousand nodes that join, and lose one, have the trace that they had", .enabled(if: isOptimised))
