@@ -11,14 +11,14 @@ import ShoalCore
 /// caller ── call ─▶ owner ── patch ─▶ copies       map changes ─▶ next owner ── open ─▶ copies ── state ─▶ next owner
 ///        ◀─ answer ──     ◀─ have ──                            ── what they lack ─▶ copies ── have ─▶ serves
 /// ```
-/// `StoreMessage` lists the messages. `PartitionOwnerState` has the owner's view of the other copies, `FollowerState` a copy's view of its
+/// `StoreMessage` lists the messages. `PartitionOwner` has the owner's view of the other copies, `FollowerState` a copy's view of its
 /// owner, and `PartitionReplica` the entries.
 struct LocalPartition {
   let number: Int
   var replica = PartitionReplica()
   var holder = FollowerState()
   /// This member's state as the owner; nil while it does not own the partition.
-  var owner: PartitionOwnerState?
+  var owner: PartitionOwner?
   var records = PartitionDiskState()
   /// Latest time until which this member keeps its copy while the changes in it are merged into the next owner's
   /// entries; nil without a merge.
@@ -94,7 +94,7 @@ struct LocalPartition {
     if owner == nil {
       let version = context.map.version
       guard holder.lead(as: context.nodeID, since: version) else { return }
-      owner = PartitionOwnerState(since: version)
+      owner = PartitionOwner(since: version)
       // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge
       // theirs into its entries.
       let isAfterLoss = predatesLoss(in: context)

@@ -2,7 +2,7 @@ import DequeModule
 import ShoalCore
 
 /// An owner's view of the other members that have its partition or are getting it, and the answers that wait for them.
-struct PartitionOwnerState {
+struct PartitionOwner {
   /// An owner asks the other members with a copy which changes they have. Members that have got the question and
   /// have not answered are asked again at this interval.
   static let openInterval = Duration.milliseconds(200)

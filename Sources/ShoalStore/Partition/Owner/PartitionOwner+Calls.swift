@@ -234,7 +234,7 @@ extension LocalPartition {
       after: version, isReading: isReading, settled: replica.settled,
       isPermitted: context.isPermitted, at: context.now)
     guard readiness != .ready else { return context.answer(id.number, of: id.caller, outcome, verdict) }
-    let answer = PartitionOwnerState.WaitingAnswer(
+    let answer = PartitionOwner.WaitingAnswer(
       call: id, outcome: outcome, verdict: verdict, after: version, isReading: isReading, begun: context.now)
     owner?.wait(with: answer, forMajority: isForMajority)
     context.sendGathered()
