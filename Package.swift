@@ -249,7 +249,7 @@ package.targets += [
   tests("ShoalSecurityTests", ["ShoalSecurity", "ShoalCore", "CSodium"], resources: [.copy("Vectors")]),
   tests(
     "ShoalSimulatorTests", ["ShoalSimulator", "ShoalCore", "ShoalStore"],
-    exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/thousand.txt"]),
+    exclude: ["Baseline/timelines", "Baseline/traces.txt", "Baseline/stores.txt", "Baseline/thousand.txt"]),
   tests(
     "ShoalTests", ["Shoal", "ShoalCompression", "ShoalCore", "ShoalRecipes", "ShoalSecurity", "ShoalTesting"],
     ["MeshTestSupport"], nio, products("NIOEmbedded", of: "swift-nio"), logging, lifecycle, testTracing),

@@ -1,6 +1,7 @@
 import ShoalCore
 import ShoalStore
 import Synchronization
+import Testing
 
 /// The stores of a few members as plain values. A test gives them maps and carries their messages. It can lose a
 /// message, hold back a disk, or end a process at any moment.
@@ -30,7 +31,10 @@ struct StoreTable {
     var node: ComponentContext
     var isRunning = true
 
-    mutating func act(_ body: (inout StoreEngine, inout ComponentContext) -> Void) { body(&stores, &node) }
+    mutating func act(_ body: (inout StoreEngine, inout ComponentContext) -> Void) {
+      body(&stores, &node)
+      if let sentence = stores.brokenInvariant { Issue.record("\(sentence)") }
+    }
   }
 
   private static let coordinator = NodeID(high: 1, low: 1)

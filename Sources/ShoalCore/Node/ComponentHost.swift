@@ -175,6 +175,10 @@ struct ComponentHost {
     }
   }
 
+  func component<Kind: Component>(_ type: Kind.Type) -> Kind? {
+    residents.lazy.compactMap { $0.component as? Kind }.first
+  }
+
   /// Runs `body` with this node's component of the given type. Returns nil when the node has no such component.
   mutating func call<Kind: Component, Result>(
     _ type: Kind.Type, now: Instant, _ body: (inout Kind, inout ComponentContext) -> Result

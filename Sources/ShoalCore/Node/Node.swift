@@ -119,6 +119,9 @@ package struct Node<Membership: NodeEngine & ~Copyable>: ~Copyable {
     return (progress, broadcaster.withdraw(message: message, now: noteTerm(at: now), into: &broadcasts))
   }
 
+  /// This node's component of a type, for reading; nil when the node has none.
+  package func component<Kind: Component>(_ type: Kind.Type) -> Kind? { components.component(type) }
+
   /// Runs `body` with a component of this node and its context.
   ///
   /// - Returns: what `body` returns; nil when the node has no component of that type.

@@ -1,4 +1,5 @@
 import ShoalCore
+import ShoalStore
 
 /// All checks that run during a simulation: O(1) per event, and O(members) per node at a checkpoint.
 struct SafetyChecks {
@@ -96,6 +97,17 @@ struct SafetyChecks {
       reigns[Int(node.index)].compare(node.engine.coordinator),
     ]
     for finding in findings.compactMap({ $0 }) { report(finding, at: node, about: nil, now: now) }
+  }
+
+  /// Checks the invariants that the state machines of a node state at their types. Takes time in proportion to the
+  /// node's timers, waiting messages and partitions.
+  mutating func checkStatedInvariants(of node: SimulatedNode, now: Instant) {
+    let findings: [(Invariant, String?)] = [
+      (.storesAgree, node.core.component(PlacementComponent.self)?.brokenInvariant),
+    ]
+    for case (let invariant, let sentence?) in findings {
+      report(InvariantViolation(invariant: invariant, sentence: sentence), at: node, about: nil, now: now)
+    }
   }
 
   mutating func checkSelf(_ node: SimulatedNode, now: Instant) {

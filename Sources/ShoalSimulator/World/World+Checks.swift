@@ -11,6 +11,7 @@ extension World {
     guard checks == .all else { return [] }
     for node in nodes where node.state == .running {
       safety.compareView(of: node, now: clock, isFinal: true)
+      safety.checkStatedInvariants(of: node, now: clock)
       checkCoordinator(of: node)
     }
     return violations
@@ -21,6 +22,7 @@ extension World {
     let next = min(nodes.count, nextChecked + Self.nodesPerCheckpoint)
     for node in nodes[nextChecked..<next] where node.state == .running {
       safety.compareView(of: node, now: clock)
+      safety.checkStatedInvariants(of: node, now: clock)
       checkCoordinator(of: node)
     }
     nextChecked = next == nodes.count ? 0 : next

@@ -95,28 +95,35 @@ struct FollowerState {
 }
 
 /// What a member does with its copy of a partition that another member owns.
-extension LocalPartition {
+extension LocalReplica {
   /// Time for which repeated calls are refused after this member has lost the results of calls: they may have been
   /// carried out before.
   static let memoryOfCalls = Duration.seconds(60)
 
-  /// Reports to a new owner which changes this member has.
-  mutating func open(by owner: NodeID, ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
-    guard holder.believes(owner, ownerEpoch: ownerEpoch) else { return }
-    follow(owner, since: ownerEpoch, in: &context)
-    holder.noteOwnerEpoch(ownerEpoch)
-    tellState(in: &context)
+  /// Answers the calls that a follower can answer, and refuses all others.
+  mutating func serveAsFollower(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
+    let verdict = StoreVerdict(sending: call.sending)
+    let isFromOwner = holder.leader?.id == caller && holder.session != 0
+    if case .list(let position, waits: false) = call.operation, call.key == "", !call.needsOwner, isFromOwner {
+      // A new owner with an older replica fetches this member's entries. They do not change meanwhile.
+      let page = replica.page(of: call.key, after: position, at: context.now, withEnded: true)
+      context.answer(call.number, of: caller, .listed(page), .ofAll)
+    } else if call.operation == .getNearest, holder.isWhole, isListedAsComplete(in: context) {
+      let entry = living(call.key, at: context.now)?.leaving(at: context.now)
+      context.answer(call.number, of: caller, .found(entry), verdict)
+    } else {
+      context.answer(call.number, of: caller, .notApplied(.notOwner), verdict)
+    }
   }
 
+  /// Reports to the owner which writes this member has.
   mutating func tellState(in context: inout StoreContext) {
     guard let leader = holder.leader, let ownerEpoch = holder.leaderEpoch else { return }
     // Entries on this disk stay until they are merged into the owner's, and the owner may replace them all once it gets
     // this report. Members that have a copy according to the map cannot wait: the owner needs them before it accepts any
     // changes.
-    guard
-      !context.isOnDisk || !isMerging(at: context.now)
-        || context.map.partitions[number].holders.contains(context.nodeID)
-    else { return }
+    let awaitsMerge = context.isOnDisk && isMerging(at: context.now)
+    guard !awaitsMerge || isListedAsComplete(in: context) else { return }
     holder.begin(session: context.drawSession())
     replica.endNaming()
     let position = replica.position

@@ -1,60 +1,61 @@
 import ShoalCore
 
-/// One partition at this member: its entries, and this member's role as their owner or as the keeper of a copy.
+/// One partition at this member: its replica, and whether this member owns the partition or follows its owner.
 ///
-/// Only the owner changes entries. It answers a change when all copies in sync have it, so that the next owner has
-/// every change that was answered. For reads it relies on a lease: the members with these copies accept no other owner
-/// for a second. The next owner therefore waits for that second, unless the former one says that it has stopped. (After
-/// PacificA, MSR-TR-2008-25; repeated calls are recognized as in RIFL, SOSP 2015.)
+/// Only the owner changes entries. It acknowledges a write when all replicas in sync have it, so that the next owner has
+/// every acknowledged write. For reads it relies on a lease: the followers accept no other owner for a second. The next
+/// owner therefore waits for that second, unless the former one says that it has stopped. (After PacificA,
+/// MSR-TR-2008-25; repeated calls are recognized as in RIFL, SOSP 2015.)
 ///
 /// ```
-/// caller ── call ─▶ owner ── patch ─▶ copies       map changes ─▶ next owner ── open ─▶ copies ── state ─▶ next owner
-///        ◀─ answer ──     ◀─ have ──                            ── what they lack ─▶ copies ── have ─▶ serves
+/// caller ── call ─▶ owner ── patch ─▶ followers       new map ─▶ next owner ── open ─▶ followers ── state ─▶ next owner
+///        ◀─ answer ──     ◀─ have ──                             ── what they lack ─▶ followers ── have ─▶ serves
 /// ```
-/// `StoreMessage` lists the messages. `PartitionOwner` has the owner's view of the other copies, `FollowerState` a copy's view of its
-/// owner, and `PartitionReplica` the entries.
+///
+/// This type decides the role, and passes each input to the `PartitionOwner` or to the `LocalReplica`. `AnswerRule`
+/// decides when an answer leaves, and `StoreMessage` lists the messages.
 struct LocalPartition {
-  let number: Int
-  var replica = PartitionReplica()
-  var holder = FollowerState()
-  /// This member's state as the owner; nil while it does not own the partition.
-  var owner: PartitionOwner?
-  var records = PartitionDiskState()
-  /// Latest time until which this member keeps its copy while the changes in it are merged into the next owner's
-  /// entries; nil without a merge.
-  var mergingUntil: Duration?
-  /// Whether this partition waits for something, so that the stores have to check it again soon.
-  var isBusy = false
-  /// Set while this member keeps a replica that the partition map no longer needs.
-  var surplus: Surplus?
+  var local: LocalReplica
+  /// Nil while this member does not own the partition.
+  private var owner: PartitionOwner?
 
-  init(_ number: Int) { self.number = number }
+  init(_ number: Int) { local = LocalReplica(number) }
 
-  // MARK: Methods that `StoreEngine` calls
+  /// The invariant of `PartitionOwner` that this partition breaks; nil if all hold.
+  var brokenInvariant: String? { owner?.brokenInvariant(beside: local.replica) }
 
-  /// Clears `isBusy` before the stores check again whether this partition has to wait for something.
-  mutating func endWait() { isBusy = false }
+  // MARK: Inputs for either role
 
-  /// Sets until when this member's changes are being merged into the next owner's entries; nil when that is done.
-  mutating func noteMerging(until end: Duration?) { mergingUntil = end }
-
-  /// Drops the results of calls from a member that is gone for good.
-  mutating func forget(_ caller: NodeID) { replica.forget(caller) }
-
-  // MARK: State of the partition
-
-  /// Bytes that count towards the memory limit. Entries that the map gives to other members do not count, since they
-  /// are soon dropped.
-  var byteCount: Int { surplus == nil ? replica.byteCount : 0 }
-
-  func isMerging(at now: Duration) -> Bool { mergingUntil.map { now < $0 } ?? false }
-
-  /// The entry under a key, unless it is removed or has expired.
-  func living(_ key: EntryKey, at now: Duration) -> StoredEntry? {
-    replica.entries[key].flatMap { $0.lives(at: now) ? $0 : nil }
+  mutating func serve(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
+    guard owner != nil else { return local.serveAsFollower(call, for: caller, in: &context) }
+    owner?.serve(call, for: caller, &local, in: &context)
   }
 
-  // MARK: This member's role, as the owner or with a copy
+  /// Goes on with what has waited for this member's disk, for the coordinator's permission, or for a former owner.
+  mutating func settle(in context: inout StoreContext) {
+    if owner == nil, !local.records.isEmpty { local.checkAgainSoon(in: &context) }
+    owner?.settle(&local, in: &context)
+  }
+
+  /// Takes a follower's confirmation of patches. It may arrive after this member has stopped being the owner.
+  mutating func confirm(
+    _ patch: UInt64, session: UInt64, isPrepared: Bool, by sender: NodeID, in context: inout StoreContext
+  ) {
+    owner?.confirm(patch, session: session, isPrepared: isPrepared, by: sender, local, in: &context)
+    settle(in: &context)
+  }
+
+  mutating func endLife(of key: EntryKey, in context: inout StoreContext) {
+    guard let expired = local.handleTimer(of: key, in: &context) else { return }
+    owner?.expire(expired, key, &local, in: &context)
+  }
+
+  /// Runs `body` for an input that concerns only the owner. Does nothing if this member does not own the partition.
+  mutating func asOwner(_ body: (inout PartitionOwner, inout LocalReplica) -> Void) {
+    owner?.run(body, with: &local)
+  }
+
+  // MARK: Changes of the role
 
   /// Takes over the role that a new map gives this member in the partition.
   ///
@@ -68,93 +69,93 @@ struct LocalPartition {
     in context: inout StoreContext
   ) {
     let nodeID = context.nodeID
-    guard place.owner != nodeID else {
-      surplus = nil
-      return lead(place, in: &context)
+    if place.owner == nodeID {
+      local.surplus = nil
+      if owner == nil { becomeOwner(in: &context) }
+      owner?.use(place, &local, in: &context)
+      return
     }
-    if let owner = place.owner {
-      follow(owner, since: context.map.version, in: &context)
+    if let next = place.owner {
+      follow(next, since: context.map.version, in: &context)
     } else {
       resign(in: &context)
     }
-    // This member is to copy the partition again. It had lost the partition for a while, perhaps unnoticed, so its copy
-    // may be old. So may entries that are still on their way, which must not complete the new copy.
+    // This member is to fetch the partition again. It had lost the partition for a while, perhaps unnoticed, so its
+    // replica may be old. So may entries that are still on their way, which must not complete the new replica.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
-    if isAskedAnew, holder.session != 0 { tellState(in: &context) }
+    if isAskedAnew, local.holder.session != 0 { local.tellState(in: &context) }
     let keepers = place.keepers
     let isNamed =
       keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
       || context.isOnDisk && !former.isDisjoint(with: keepers)
-    // This member's copy stays on disk if it may be the last one, or if its entries still have to be merged.
-    let isKept = context.isOnDisk && (isLeaving || place.holders.isEmpty || mergingUntil != nil)
-    if isNamed || isKept { surplus = nil } else { retire(in: &context) }
+    // This member's replica stays on disk if it may be the last one, or if its entries still have to be merged.
+    let isKept = context.isOnDisk && (isLeaving || place.holders.isEmpty || local.mergingUntil != nil)
+    if isNamed || isKept { local.surplus = nil } else { local.retire(in: &context) }
   }
 
-  private mutating func lead(_ place: PlacementMap.Partition, in context: inout StoreContext) {
-    if owner == nil {
-      let version = context.map.version
-      guard holder.lead(as: context.nodeID, since: version) else { return }
-      owner = PartitionOwner(since: version)
-      // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge
-      // theirs into its entries.
-      let isAfterLoss = predatesLoss(in: context)
-      if records.isUnconfirmed || isAfterLoss, context.hasQuorum {
-        let hasGaps = records.hasGaps
-        owner?.compare(
-          from: DiskComparison(
-            from: replica.place(hasGaps: hasGaps), hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now))
-      } else {
-        correctLives(by: .zero, in: &context)
-        if let reach = replica.reach, !records.isUnconfirmed {
-          owner?.compare(from: DiskComparison(from: reach, of: replica.lineage, at: context.now))
-        }
-      }
-      records.noteOrigin(isRestored: false)
-      replica.endNaming()
-      // Without a quorum, the former owner may go on elsewhere. It then merges the changes that this copy lacks.
-      let complete = replica.reach?.version ?? replica.settled
-      replica.begin(version, after: records.hasGaps && !context.hasQuorum ? complete : nil)
-      keepState(in: &context)
+  /// Follows a member that says that it is the owner, and reports to it which writes this member has.
+  mutating func open(by sender: NodeID, ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
+    guard local.holder.believes(sender, ownerEpoch: ownerEpoch) else { return }
+    follow(sender, since: ownerEpoch, in: &context)
+    local.holder.noteOwnerEpoch(ownerEpoch)
+    local.tellState(in: &context)
+  }
+
+  /// Makes this member the owner, unless it knows of an owner from a later map.
+  private mutating func becomeOwner(in context: inout StoreContext) {
+    let version = context.map.version
+    guard local.holder.lead(as: context.nodeID, since: version) else { return }
+    owner = PartitionOwner(since: version, comparison: beginComparison(in: &context))
+    local.records.noteOrigin(isRestored: false)
+    local.replica.endNaming()
+    // Without a quorum, the former owner may go on elsewhere. It then merges the writes that this replica lacks.
+    let complete = local.replica.reach?.version ?? local.replica.settled
+    local.replica.begin(version, after: local.records.hasGaps && !context.hasQuorum ? complete : nil)
+    local.keepState(in: &context)
+  }
+
+  /// Returns the comparison with which a new owner begins; nil if no other member can have writes that it must fetch.
+  private mutating func beginComparison(in context: inout StoreContext) -> DiskComparison? {
+    // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge theirs
+    // into its entries.
+    let isAfterLoss = local.predatesLoss(in: context)
+    if local.records.isUnconfirmed || isAfterLoss, context.hasQuorum {
+      let hasGaps = local.records.hasGaps
+      let place = local.replica.place(hasGaps: hasGaps)
+      return DiskComparison(from: place, hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now)
     }
-    owner?.follow(place, isFrozen: context.hasQuorum && place.isFrozen(copies: context.map.copies))
-    openFollowers(in: &context)
-    settle(in: &context)
+    local.correctLives(by: .zero, in: &context)
+    // The former owner has acknowledged writes by majority, which this replica may lack.
+    guard let reach = local.replica.reach, !local.records.isUnconfirmed else { return nil }
+    return DiskComparison(from: reach, of: local.replica.lineage, at: context.now)
   }
 
   /// Accepts another member as the partition's owner, from a version of the partition map on.
-  mutating func follow(_ owner: NodeID, since version: PlacementMap.Version, in context: inout StoreContext) {
-    guard holder.follow(owner, since: version) else { return }
-    if records.isRestored || self.owner == nil && predatesLoss(in: context) {
-      records.noteOrigin(isRestored: false)
-      keepChanges(in: &context) { _ in true }
+  private mutating func follow(_ next: NodeID, since version: PlacementMap.Version, in context: inout StoreContext) {
+    guard local.holder.follow(next, since: version) else { return }
+    if local.records.isRestored || owner == nil && local.predatesLoss(in: context) {
+      local.records.noteOrigin(isRestored: false)
+      local.keepChanges(in: &context) { _ in true }
     }
     resign(in: &context)
   }
 
-  /// Stops serving as the owner, whether or not there is a next one.
+  /// Stops being the owner, whether or not there is a next one. Answers that wait are dropped, so their callers retry.
   private mutating func resign(in context: inout StoreContext) {
-    guard let owner else { return }
-    if owner.isServing {
-      replica.completeReach()
-      let settled = replica.settled
-      keepChanges(in: &context) { $0 <= settled || owner.answeredByMajority.contains($0) }
+    guard let former = owner.take() else { return }
+    if former.isServing {
+      local.replica.completeReach()
+      let settled = local.replica.settled
+      local.keepChanges(in: &context) { $0 <= settled || former.majority.acknowledged.contains($0) }
     }
-    self.owner = nil
-    context.evictables.removeAll(in: number)
-    for follower in owner.followers { context.send(.release(partition: number), to: follower.id) }
+    context.evictables.removeAll(in: local.number)
+    for follower in former.followers { context.send(.release(partition: local.number), to: follower.id) }
   }
+}
 
-  /// Keeps a copy of this member's entries, to merge them into those of a new owner that may lack its changes. A quorum
-  /// makes this unnecessary.
-  ///
-  /// - Parameter isConfirmed: whether the change with this version was confirmed to its caller.
-  private mutating func keepChanges(in context: inout StoreContext, where isConfirmed: (UInt64) -> Bool) {
-    guard !context.hasQuorum else { return }
-    let entries = replica.takeConfirmed(isConfirmed)
-    guard !entries.isEmpty else { return }
-    let divergence = Divergence(partition: number, begun: context.now, of: replica, entries: entries)
-    mergingUntil = divergence.end
-    context.requests.divergences.append(divergence)
-    context.wake(after: .zero)
-  }
+extension PartitionOwner {
+  /// Lets `LocalPartition.asOwner` change the owner in place, inside its optional.
+  fileprivate mutating func run(
+    _ body: (inout PartitionOwner, inout LocalReplica) -> Void, with local: inout LocalReplica
+  ) { body(&self, &local) }
 }

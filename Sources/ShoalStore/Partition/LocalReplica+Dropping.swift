@@ -9,7 +9,7 @@ import ShoalCore
 /// the map no longer names this member ─▶ compare (history) ─▶ owner: answers when all its holders have everything
 ///                                        set aside what is missing, drop ◀─ last version in common
 /// ```
-extension LocalPartition {
+extension LocalReplica {
   /// State of a replica that the partition map no longer needs.
   enum Surplus: Equatable {
     /// The owner is asked as soon as the partition has all its copies.

@@ -70,7 +70,7 @@ struct PartitionDiskState {
 /// partition, 0        ─▶ state: the version that all copies have, the history of owners, and what may be missing
 /// partition, 1, key   ─▶ entry
 /// ```
-extension LocalPartition {
+extension LocalReplica {
   /// The kinds of records, which also tell versions of their formats apart. A release does not start with an unknown
   /// kind, since it would lose those records.
   enum RecordKind: UInt8 { case state, entry }

@@ -59,6 +59,16 @@ struct PartitionReplica {
     (settled, lineage.ownerEpoch(of: settled), log.unsettledKeys)
   }
 
+  /// The version of the latest write to a key, a removal included; 0 without one.
+  func version(of key: EntryKey) -> UInt64 { entries[key]?.version ?? 0 }
+
+  /// Whether all replicas in sync have the latest write to a key.
+  func isSettled(_ key: EntryKey) -> Bool { version(of: key) <= settled }
+
+  /// The version that all replicas must have before a caller may see an entry. A write that a replica lacks could still
+  /// be lost.
+  func versionToShow(_ key: EntryKey) -> UInt64 { isSettled(key) ? 0 : last }
+
   mutating func put(_ entry: StoredEntry, for key: EntryKey) {
     let before = entries.updateValue(entry, forKey: key)
     if let end = index?.end, entry.version <= end { index = nil }
@@ -268,7 +278,7 @@ struct PartitionReplica {
     let logged = hasEnded ? log.versions(after: version) : [:]
     func item(_ key: EntryKey, in entries: [EntryKey: StoredEntry]) -> StoreChangePage.Item? {
       func evicted() -> StoredEntry? {
-        logged[key].map { StoredEntry(value: nil, version: $0, end: LocalPartition.endOfRemoved(at: now)) }
+        logged[key].map { StoredEntry(value: nil, version: $0, end: LocalReplica.endOfRemoved(at: now)) }
       }
       guard key.hasPrefix(prefix), let entry = entries[key] ?? evicted(), entry.version > version,
         hasEnded && entry.value != nil || entry.lives(at: now) || entry.value == nil && entry.version > start

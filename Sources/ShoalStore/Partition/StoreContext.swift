@@ -22,8 +22,6 @@ struct StoreContext {
   var barriers = ChannelBarriers()
   var parts = CatchUpWindow()
   private(set) var gathered = GatheredPatches()
-  /// Whether the patches that are sent now may wait, because no caller waits for them.
-  var isGathering = false
   /// Work that a partition leaves to `StoreEngine`.
   var requests = DeferredPartitionWork()
   private var lastSession: UInt64 = 0
@@ -80,13 +78,15 @@ struct StoreContext {
     }
   }
 
-  /// - Parameter changes: the patch's entries and results, if they are encoded already.
-  mutating func send(_ patch: consuming ReplicationBatch, changes: [UInt8]?, to member: NodeID) {
+  /// - Parameters:
+  ///   - changes: the patch's entries and results, if they are encoded already.
+  ///   - mayWait: whether the patch may wait to leave with later ones, because no caller waits for it.
+  mutating func send(_ patch: consuming ReplicationBatch, changes: [UInt8]?, mayWait: Bool = false, to member: NodeID) {
     // A member without a disk in the map runs Shoal 0.3.
     if !patch.origins.isEmpty, map.disks[member] == nil { patch.origins = [] }
     var bytes = node.takeBuffer()
     StoreMessage.write(patch, changes: changes, to: &bytes)
-    guard !isGathering else { return gathered.append(bytes, for: member, in: &node) }
+    guard !mayWait else { return gathered.append(bytes, for: member, in: &node) }
     sendGathered()
     node.sendAhead(bytes, to: member)
   }

@@ -63,6 +63,9 @@ package struct PlacementComponent: RecordPersisting {
   /// The partition map in force.
   package var map: PlacementMap { register.map }
 
+  /// The invariant that this member's stores break; nil if all hold.
+  package var brokenInvariant: String? { stores?.brokenInvariant }
+
   // MARK: Methods that the node calls
 
   /// Restores the partition map from disk. Errors are ignored: the node has checked the state before, and does not

@@ -65,7 +65,7 @@ struct OutgoingStoreCall {
 
   /// Time after which a change is no longer sent again. Owners recognize repeated calls for `memoryOfCalls`, and a
   /// message may be under way for some seconds.
-  private static let repeatTime = LocalPartition.memoryOfCalls - .seconds(10)
+  private static let repeatTime = LocalReplica.memoryOfCalls - .seconds(10)
 
   /// Whether an owner may no longer recognize this change when it is sent again, and would make it twice.
   func isTooOldToRepeat(at now: Duration) -> Bool {

@@ -7,7 +7,7 @@ import ShoalCore
 ///
 /// A further byte marks a disk that has lost its latest writes, until the member has a partition map again.
 enum DiskIdentity {
-  static let recordKey: [UInt8] = [0, LocalPartition.RecordKind.entry.rawValue]
+  static let recordKey: [UInt8] = [0, LocalReplica.RecordKind.entry.rawValue]
 
   static func record(of identity: UInt64, isIncomplete: Bool, in context: borrowing ComponentContext) -> [UInt8] {
     var bytes = StoredEntry(value: nil, version: 0, end: context.now).record(in: context)

@@ -27,8 +27,8 @@ package struct PackedRecords: Sendable {
     var reader = ByteReader(key.rawSpan)
     // A damaged key has no kind. Its record is left out when the stores are restored.
     let kind = (try? readPartition(&reader)) == nil ? nil : try? reader.readUInt8()
-    if let kind, LocalPartition.RecordKind(rawValue: kind) == nil { hasUnknownKind = true }
-    guard kind == LocalPartition.RecordKind.entry.rawValue else {
+    if let kind, LocalReplica.RecordKind(rawValue: kind) == nil { hasUnknownKind = true }
+    guard kind == LocalReplica.RecordKind.entry.rawValue else {
       states.writeBlock(key)
       return states.writeBlock(value)
     }

@@ -8,13 +8,13 @@ extension StoreEngine {
 
   /// Writes the state of each partition whose state on disk is outdated.
   mutating func keepStates() {
-    guard context.isOnDisk, partitions.contains(where: \.records.isOutdated) else { return }
+    guard context.isOnDisk, partitions.contains(where: \.local.records.isOutdated) else { return }
     guard context.now >= recordedAt + Self.recordInterval else {
       return context.wake(at: recordedAt + Self.recordInterval)
     }
     recordedAt = context.now
-    for number in partitions.indices where partitions[number].records.isOutdated {
-      partitions[number].keepState(in: &context)
+    for number in partitions.indices where partitions[number].local.records.isOutdated {
+      partitions[number].local.keepState(in: &context)
     }
   }
 
@@ -27,7 +27,7 @@ extension StoreEngine {
     clockOffset = before
     guard offset > before + RestoredTTLs.tolerance || offset + RestoredTTLs.tolerance < before else { return }
     clockOffset = offset
-    for number in partitions.indices { partitions[number].keepEnds(in: &context) }
+    for number in partitions.indices { partitions[number].local.keepEnds(in: &context) }
   }
 
   /// Restores the records of earlier processes of this member. A disk without an identity gets one. So does an incomplete
@@ -45,8 +45,8 @@ extension StoreEngine {
     records.drain { key, record in
       do throws(WireError) {
         guard let (number, key, entry) = try read(record, under: key) else { return }
-        guard entry.version <= partitions[number].replica.settled else { return unsettled.append((number, key, entry)) }
-        at(number) { $0.restore(entry, for: key, in: &$1) }
+        guard entry.version <= partitions[number].local.replica.settled else { return unsettled.append((number, key, entry)) }
+        at(number) { $0.local.restore(entry, for: key, in: &$1) }
       } catch { isSound = false }
     }
     if disk == 0 || records.isIncomplete {
@@ -55,11 +55,11 @@ extension StoreEngine {
     }
     if isRestored {
       for number in partitions.indices {
-        partitions[number].replica.forgetResults(until: context.now + LocalPartition.memoryOfCalls)
+        partitions[number].local.replica.forgetResults(until: context.now + LocalReplica.memoryOfCalls)
       }
     }
     unsettled.sort { $0.entry.version < $1.entry.version }
-    for (number, key, entry) in unsettled { at(number) { $0.restore(entry, for: key, in: &$1) } }
+    for (number, key, entry) in unsettled { at(number) { $0.local.restore(entry, for: key, in: &$1) } }
     return isSound
   }
 
@@ -80,17 +80,17 @@ extension StoreEngine {
       return nil
     }
     let number = try readPartition(&name)
-    guard partitions.indices.contains(number), let kind = LocalPartition.RecordKind(rawValue: try name.readUInt8())
+    guard partitions.indices.contains(number), let kind = LocalReplica.RecordKind(rawValue: try name.readUInt8())
     else { throw .malformed }
     guard kind == .entry else {
-      try partitions[number].restoreState(&value)
+      try partitions[number].local.restoreState(&value)
       return nil
     }
     let entry = try StoredEntry(record: &value, in: context.node)
     let entryKey = EntryKey(String(decoding: key.suffix(name.remaining), as: UTF8.self))
     if entry.end != nil {
       let rest = try? readRest(&value)
-      partitions[number].records.noteLife(of: entry, entryKey, latestEnd: rest.map { context.now + $0 })
+      partitions[number].local.records.noteLife(of: entry, entryKey, latestEnd: rest.map { context.now + $0 })
     }
     return (number, entryKey, entry)
   }

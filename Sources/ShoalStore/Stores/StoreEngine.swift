@@ -62,7 +62,14 @@ package struct StoreEngine {
   /// the entries on its own disk.
   package func isComplete(_ partition: Int, from source: NodeID?) -> Bool {
     guard let source else { return !lacksRecords(of: partition) }
-    return partitions[partition].holder.isWhole && partitions[partition].holder.leader?.id == source
+    return partitions[partition].local.holder.isWhole && partitions[partition].local.holder.leader?.id == source
+  }
+
+  /// The first invariant of `PartitionOwner` that a partition breaks; nil if all hold.
+  package var brokenInvariant: String? {
+    partitions.indices.lazy.compactMap { number in
+      partitions[number].brokenInvariant.map { "as the owner of partition \(number), \($0)" }
+    }.first
   }
 
   /// The partitions that the map gives to this member as their owner. Asking each partition would copy it.
@@ -73,13 +80,13 @@ package struct StoreEngine {
 
   /// Partitions that this member still has on its disk from before its restart.
   var recordedPartitions: [Int] {
-    partitions.indices.filter { partitions[$0].replica.lineage != Lineage() }
+    partitions.indices.filter { partitions[$0].local.replica.lineage != Lineage() }
   }
 
   /// Whether absent members may have entries of a partition on disk, while this member has none.
   func lacksRecords(of partition: Int) -> Bool {
     context.isOnDisk && !context.map.partitions[partition].away.isEmpty
-      && partitions[partition].replica.lineage == Lineage()
+      && partitions[partition].local.replica.lineage == Lineage()
   }
 
   // MARK: Work on one partition
@@ -90,10 +97,17 @@ package struct StoreEngine {
 
   /// Runs `body` on a partition, and then does the work that the partition has left to the stores.
   mutating func at(_ number: Int, _ body: (inout LocalPartition, inout StoreContext) -> Void) {
-    let before = partitions[number].byteCount
+    let before = partitions[number].local.byteCount
     body(&partitions[number], &context)
-    context.noteSize(partitions[number].byteCount - before)
+    context.noteSize(partitions[number].local.byteCount - before)
     if !context.requests.isEmpty { carryOutRequests() }
+  }
+
+  /// Runs `body` on the owner of a partition. Does nothing unless the partition exists and this member owns it.
+  private mutating func asOwner(
+    of number: Int, _ body: (inout PartitionOwner, inout LocalReplica, inout StoreContext) -> Void
+  ) {
+    at(known: number) { partition, context in partition.asOwner { body(&$0, &$1, &context) } }
   }
 
   private mutating func carryOutRequests() {
@@ -102,7 +116,7 @@ package struct StoreEngine {
       caller.answered(call, by: context.nodeID, outcome, verdict, at: context.now)
     }
     for divergence in requests.divergences { merger.append(divergence) }
-    for (number, key) in requests.evictions { at(number) { $0.evict(key, in: &$1) } }
+    for (number, key) in requests.evictions { asOwner(of: number) { $0.evict(key, &$1, in: &$2) } }
     if let (number, ticket, history) = requests.proof {
       begin(.compare(history), on: ticket, partition: number, timeout: Self.mergeTimeout, token: nil)
     }
@@ -159,7 +173,7 @@ package struct StoreEngine {
   ) {
     exchange(&node)
     defer { exchange(&node) }
-    at(context.map.partition(ofEntry: key)) { $0.updated(key, ticket: ticket, result, in: &$1) }
+    asOwner(of: context.map.partition(ofEntry: key)) { $0.updated(key, ticket: ticket, result, &$1, in: &$2) }
   }
 
   // MARK: New partition maps
@@ -201,9 +215,9 @@ package struct StoreEngine {
   /// Moves all entries to the partitions of another cluster's map, which divides keys differently. Then they are
   /// merged as after a split.
   private mutating func divide(as map: PlacementMap) {
-    for number in partitions.indices { at(number) { $0.correctLives(by: .zero, in: &$1) } }
-    for number in partitions.indices { partitions[number].eraseRecords(in: &context) }
-    let replicas = partitions.map(\.replica)
+    for number in partitions.indices { at(number) { $0.local.correctLives(by: .zero, in: &$1) } }
+    for number in partitions.indices { partitions[number].local.eraseRecords(in: &context) }
+    let replicas = partitions.map(\.local.replica)
     partitions = map.partitions.indices.map { LocalPartition($0) }
     // Timers, merges and their calls are dropped, since they refer to partitions by their old numbers.
     context.forgetPartitions()
@@ -216,7 +230,7 @@ package struct StoreEngine {
       func isHomeless(_ key: EntryKey) -> Bool { homes.unmetRegion(of: key.store, in: map) != nil }
       context.setAside(entries.filter { isHomeless($0.key) && $0.value.value != nil }, of: number)
       for (key, entry) in entries where !isHomeless(key) {
-        at(map.partition(ofEntry: key)) { $0.takeOver(entry, for: key, of: replica, in: &$1) }
+        at(map.partition(ofEntry: key)) { $0.local.takeOver(entry, for: key, of: replica, in: &$1) }
       }
     }
   }
@@ -241,13 +255,13 @@ package struct StoreEngine {
       noteCalls()
     case .open(let partition, let ownerEpoch):
       at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, in: &$1) }
-    case .state(let state): at(known: state.partition) { $0.begin(with: state, of: sender, in: &$1) }
-    case .patch(let patch): at(known: patch.partition) { $0.apply(patch, from: sender, in: &$1) }
+    case .state(let state): asOwner(of: state.partition) { $0.begin(with: state, of: sender, &$1, in: &$2) }
+    case .patch(let patch): at(known: patch.partition) { $0.local.apply(patch, from: sender, in: &$1) }
     case .have(let partition, let session, let number, let isPrepared):
       at(known: partition) { $0.confirm(number, session: session, isPrepared: isPrepared, by: sender, in: &$1) }
     case .release(let partition):
       at(known: partition) {
-        $0.holder.release(by: sender)
+        $0.local.holder.release(by: sender)
         $0.settle(in: &$1)
       }
     case .permit(let time):
@@ -270,7 +284,7 @@ package struct StoreEngine {
 
   /// Drops the results of calls from a member that is gone for good.
   mutating func forget(_ caller: NodeID) {
-    for number in partitions.indices { partitions[number].forget(caller) }
+    for number in partitions.indices { partitions[number].local.replica.forget(caller) }
     context.barriers.forget(caller)
     context.parts.forget(caller)
   }
@@ -279,7 +293,7 @@ package struct StoreEngine {
   /// brings results of members that this one has never met, or has forgotten.
   mutating func sweepCallers(at now: Duration, isKnown: (NodeID) -> Bool) {
     guard now >= sweep.time + Self.sweepInterval else { return }
-    let strangers = Set(partitions.flatMap(\.replica.results.callers)).filter { !isKnown($0) }
+    let strangers = Set(partitions.flatMap(\.local.replica.results.callers)).filter { !isKnown($0) }
     for caller in strangers.intersection(sweep.strangers) { forget(caller) }
     sweep = (now, strangers)
   }
@@ -308,7 +322,8 @@ package struct StoreEngine {
   private mutating func reportReplicas(to coordinator: NodeID, isDue: Bool) {
     var items: [ReplicaReport.Item] = []
     for number in ownedPartitions {
-      if let state = partitions[number].majorityState(in: context) {
+      asOwner(of: number) { owner, local, context in
+        guard let state = owner.makeMajorityReport(local, in: context) else { return }
         items.append(.init(partition: number, state: state))
       }
     }
@@ -327,7 +342,7 @@ package struct StoreEngine {
 
   private mutating func extendPermission(since time: Duration) {
     guard context.ownerLease.extend(since: time, at: context.now) else { return }
-    for number in partitions.indices where partitions[number].isBusy { at(number) { $0.settle(in: &$1) } }
+    for number in partitions.indices where partitions[number].local.isBusy { at(number) { $0.settle(in: &$1) } }
   }
 
   // MARK: Work that is due
@@ -352,15 +367,13 @@ package struct StoreEngine {
     keepStates()
     if context.now >= tidiedAt + .seconds(1) {
       tidiedAt = context.now
-      for number in partitions.indices where partitions[number].surplus == .kept { at(number) { $0.retire(in: &$1) } }
-      for number in ownedPartitions { at(number) { $0.tellSettled(in: &$1) } }
+      for number in partitions.indices where partitions[number].local.surplus == .kept { at(number) { $0.local.retire(in: &$1) } }
+      for number in ownedPartitions { asOwner(of: number) { $0.tellSettled($1, in: &$2) } }
     }
     askUnreached()
     attendToOwners()
     report()
-    for number in ownedPartitions where partitions[number].owner?.lists.isEmpty == false {
-      at(number) { $0.answerLateLists(in: &$1) }
-    }
+    for number in ownedPartitions { asOwner(of: number) { $0.answerLateLists(&$1, in: &$2) } }
     let own = context.withEchoes { [map = context.map] in caller.pursue(with: map, &$0, in: &$1) }
     for call in own { serve(call, for: context.nodeID) }
     merge()
@@ -373,27 +386,27 @@ package struct StoreEngine {
   /// Continues the work of partitions that had to wait until changes were on disk.
   private mutating func noteWritten() {
     guard context.isOnDisk else { return }
-    for number in partitions.indices where partitions[number].isBusy && !partitions[number].records.isEmpty {
+    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isEmpty {
       at(number) { $0.settle(in: &$1) }
     }
   }
 
   private mutating func askUnreached() {
     guard !unreached.isEmpty else { return }
-    for number in partitions.indices { partitions[number].interrupt(unreached) }
+    for number in partitions.indices { partitions[number].asOwner { [unreached] in $0.interrupt(unreached, &$1) } }
     caller.askAgain(unreached, at: context.now)
     unreached = []
   }
 
   private mutating func attendToOwners() {
-    let attended = partitions.indices.filter { partitions[$0].isBusy }
-    for number in attended { partitions[number].endWait() }
-    for number in attended where partitions[number].owner != nil {
-      at(number) { $0.compareDisks(in: &$1) }
-      at(number) {
-        $0.openFollowers(in: &$1)
-        $0.sendParts(in: &$1)
-        $0.settle(in: &$1)
+    let attended = partitions.indices.filter { partitions[$0].local.isBusy }
+    for number in attended { partitions[number].local.isBusy = false }
+    for number in attended {
+      asOwner(of: number) { $0.compareReplicas(&$1, in: &$2) }
+      asOwner(of: number) { owner, local, context in
+        owner.openFollowers(local, in: &context)
+        owner.sendParts(local, in: &context)
+        owner.settle(&local, in: &context)
       }
     }
   }
@@ -404,9 +417,9 @@ package struct StoreEngine {
     repeat {
       for (call, outcome) in caller.takeEndedMerges() {
         if let source = call.member, let number = call.partition {
-          at(known: number) { $0.fetched(outcome, from: source, in: &$1) }
+          asOwner(of: number) { $0.fetched(outcome, from: source, &$1, in: &$2) }
         } else if case .compare = call.operation, call.key != "", let number = call.partition {
-          at(known: number) { $0.proved(outcome, ticket: call.key, in: &$1) }
+          at(known: number) { $0.local.proved(outcome, ticket: call.key, in: &$1) }
         } else {
           if case .merge(let entry, _) = call.operation, outcome == .notApplied(.full) {
             context.setAside([(call.key, entry.arriving(at: context.now))], of: call.partition ?? 0)
@@ -419,8 +432,8 @@ package struct StoreEngine {
         case .call(let operation, let key, let number):
           begin(operation, on: key, partition: number, timeout: Self.mergeTimeout, token: nil)
         case .release(let number):
-          partitions[number].noteMerging(until: merger.end(of: number))
-          at(number) { $0.endMerging(in: &$1) }
+          partitions[number].local.mergingUntil = merger.end(of: number)
+          at(number) { $0.local.endMerging(in: &$1) }
         }
       }
       if let report = merger.takeReport() { context.observer?.merged(report) }

@@ -55,6 +55,11 @@ struct DiskComparison {
     states[member] = state
   }
 
+  /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
+  func hasHeardEnough(for partition: PlacementMap.Partition) -> Bool {
+    partition.hasAllWrites { states[$0] != nil }
+  }
+
   /// Whether enough members have reported to compare their disks.
   ///
   /// - Parameters:

@@ -1,7 +1,7 @@
 import ShoalCore
 
 /// A member that gets each change of a partition from its owner.
-struct FollowerProgress {
+struct FollowerProgress: FollowerEvidence {
   let id: NodeID
   /// Whether the partition map lists the follower's copy as complete. Otherwise the copy is still being made.
   var isHolder: Bool

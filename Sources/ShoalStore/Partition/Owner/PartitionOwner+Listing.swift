@@ -14,38 +14,37 @@ struct PendingStoreLongPoll {
 }
 
 /// How an owner lists entries and their changes, for single calls and for callers that follow a partition.
-extension LocalPartition {
-  mutating func list(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
-    guard case .list(let position, let waits) = call.operation else { return }
-    let id = StoreCallID(caller: caller, number: call.number)
-    owner?.dropList(of: id)
-    answer(
-      PendingStoreLongPoll(
-        call: id, prefix: call.key, position: position,
-        end: context.now + (waits ? PendingStoreLongPoll.time : .zero)),
-      in: &context)
+extension PartitionOwner {
+  mutating func list(
+    _ prefix: EntryKey, after position: StoreChangeCursor?, waits: Bool, for id: StoreCallID, _ local: inout LocalReplica, in context: inout StoreContext
+  ) {
+    // This attempt of the call replaces an earlier one.
+    lists.removeAll { $0.call == id }
+    let end = context.now + (waits ? PendingStoreLongPoll.time : .zero)
+    answer(PendingStoreLongPoll(call: id, prefix: prefix, position: position, end: end), &local, in: &context)
   }
 
   /// Answers the waiting calls that list entries, if there are changes for them.
-  mutating func answerLists(in context: inout StoreContext) {
-    for list in owner?.takeLists() ?? [] { answer(list, in: &context) }
+  mutating func answerLists(_ local: inout LocalReplica, in context: inout StoreContext) {
+    let waiting = lists
+    lists = []
+    for list in waiting { answer(list, &local, in: &context) }
   }
 
   /// Answers calls that list entries and have waited for their whole time, with an empty page.
-  mutating func answerLateLists(in context: inout StoreContext) {
-    guard let next = owner?.lists.map(\.end).min() else { return }
-    if next <= context.now { answerLists(in: &context) } else { context.wake(at: next) }
+  mutating func answerLateLists(_ local: inout LocalReplica, in context: inout StoreContext) {
+    guard let next = lists.map(\.end).min() else { return }
+    if next <= context.now { answerLists(&local, in: &context) } else { context.wake(at: next) }
   }
 
-  private mutating func answer(_ list: PendingStoreLongPoll, in context: inout StoreContext) {
-    let page = replica.page(of: list.prefix, after: list.position, at: context.now)
+  private mutating func answer(_ list: PendingStoreLongPoll, _ local: inout LocalReplica, in context: inout StoreContext) {
+    let page = local.replica.page(of: list.prefix, after: list.position, at: context.now)
     guard page.items.isEmpty, page.isWhole, !page.isReset, context.now < list.end else {
-      return answer(
-        list.call, .listed(page), .ofAll, after: page.position.version, isReading: true, in: &context)
+      return answer(list.call, .listed(page), .ofAll, needs: .read(page.position.version), &local, in: &context)
     }
     var list = list
     list.position = page.position
-    owner?.wait(with: list)
+    lists.append(list)
     context.wake(at: list.end)
   }
 }

@@ -35,22 +35,27 @@ struct ReadModifyWriteQueue {
 
 /// How an owner has the application change entries. Updates that arrive meanwhile are carried out together afterwards,
 /// and make one change.
-extension LocalPartition {
-  mutating func wait(_ item: ReadModifyWriteQueue.Item, of key: EntryKey, in context: inout StoreContext) {
-    owner?.append(item, for: key)
-    if owner?.updates[key]?.running.isEmpty == true { runUpdates(of: key, in: &context) }
+extension PartitionOwner {
+  mutating func enqueue(
+    _ update: StoreReadModifyWrite, for call: StoreCall, as id: StoreCallID, _ local: borrowing LocalReplica, in context: inout StoreContext
+  ) {
+    let item = ReadModifyWriteQueue.Item(
+      call: id, sending: call.sending, answeredBelow: call.answeredBelow, update: update)
+    let isIdle = updates[call.key]?.running.isEmpty ?? true
+    updates[call.key, default: ReadModifyWriteQueue()].append(item)
+    if isIdle { runUpdates(of: call.key, local, in: &context) }
   }
 
-  private mutating func runUpdates(of key: EntryKey, in context: inout StoreContext) {
-    guard var queue = owner?.updates[key] else { return }
+  private mutating func runUpdates(of key: EntryKey, _ local: borrowing LocalReplica, in context: inout StoreContext) {
+    guard var queue = updates[key] else { return }
     queue.running += queue.waiting
     queue.waiting = []
-    let entry = living(key, at: context.now)
+    let entry = local.living(key, at: context.now)
     queue.ticket = context.drawTicket()
     queue.version = entry?.version ?? 0
     queue.begun = context.now
     queue.timeLeft = entry?.end.map { $0 - context.now }
-    owner?.setUpdates(queue.running.isEmpty ? nil : queue, of: key)
+    updates[key] = queue.running.isEmpty ? nil : queue
     guard !queue.running.isEmpty else { return }
     context.observer?.update(
       EntryUpdateBatch(
@@ -60,42 +65,42 @@ extension LocalPartition {
 
   /// Takes the result of the application's updates. If another member owns the entry by now, the callers ask that
   /// member.
-  mutating func updated(_ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, in context: inout StoreContext) {
-    guard let queue = owner?.updates[key], queue.ticket == ticket else { return }
-    let entry = living(key, at: context.now)
-    defer { runUpdates(of: key, in: &context) }
+  mutating func updated(_ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, _ local: inout LocalReplica, in context: inout StoreContext) {
+    guard let queue = updates[key], queue.ticket == ticket else { return }
+    let entry = local.living(key, at: context.now)
+    defer { runUpdates(of: key, local, in: &context) }
     // If the entry has changed meanwhile, the updates are carried out again on its present value.
     guard entry?.version ?? 0 == queue.version, result.replies.count == queue.running.count else { return }
-    owner?.endUpdates(of: key)
+    updates[key]?.running = []
     let isLifeChanged = result.life != queue.timeLeft
     // Updates that cancel each other out count as a change: their results are recorded, so that they are not carried
     // out again.
     let isChanged = result.isChanged || result.value != entry?.value || isLifeChanged
-    if isChanged, let refusal = refusal(of: result.value, for: key, in: &context) {
+    if isChanged, let refusal = makeRoom(for: result.value, under: key, local, in: &context) {
       for item in queue.running {
         let verdict = StoreVerdict(sending: item.sending)
-        answer(item.call, .notApplied(refusal), verdict, after: 0, isReading: false, in: &context)
+        answer(item.call, .notApplied(refusal), verdict, needs: .nothing, &local, in: &context)
       }
       return
     }
-    let version = nextVersion(in: context)
-    let notes = zip(queue.running, result.replies).compactMap { item, reply in
-      reply.map {
-        DeduplicatedCallResult(call: item.call, answeredBelow: item.answeredBelow, version: version, reply: $0)
-      }
-    }
-    let after = isChanged ? version : observed(key, in: context)
+    var need = AnswerRule.Need.read(local.replica.versionToShow(key))
     if isChanged {
-      let life =
-        isLifeChanged ? result.life.map { queue.begun + $0 - context.now } : entry?.end.map { $0 - context.now }
-      change(key, to: result.value, life: life, traits: entry?.traits ?? [], for: notes, in: &context)
+      let end = isLifeChanged ? result.life.map { queue.begun + $0 } : entry?.end
+      let life = end.map { $0 - context.now }
+      let next = local.nextEntry(result.value, life: life, traits: entry?.traits ?? [], in: context)
+      let notes = zip(queue.running, result.replies).compactMap { item, reply in
+        reply.map {
+          DeduplicatedCallResult(call: item.call, answeredBelow: item.answeredBelow, version: next.version, reply: $0)
+        }
+      }
+      write(next, under: key, for: notes, &local, in: &context)
+      need = .write(next.version)
     }
     for (item, reply) in zip(queue.running, result.replies) {
       let outcome = reply.map { StoreOutcome.replied($0) } ?? .notApplied(.notUnderstood)
       let verdict = reply != nil && isChanged ? .ofAll : StoreVerdict(sending: item.sending)
-      answer(
-        item.call, outcome, verdict, after: after, isReading: !isChanged,
-        isForMajority: isChanged && item.update.isAnsweredByMajority, in: &context)
+      let isForMajority = isChanged && item.update.isAnsweredByMajority
+      answer(item.call, outcome, verdict, needs: need, isForMajority: isForMajority, &local, in: &context)
     }
   }
 }

@@ -1,296 +1,169 @@
 import DequeModule
 import ShoalCore
 
-/// An owner's view of the other members that have its partition or are getting it, and the answers that wait for them.
+/// This member as the owner of one partition. It carries out calls, sends each write to the followers, and holds each
+/// answer back until `AnswerRule` lets it leave.
+///
+/// ```
+/// comparing ─▶ catchingUp ─▶ beginningTerm ─▶ serving          an owner may begin with catchingUp
+/// ```
+///
+/// The phase never goes back: a member that gets the partition again is a new owner. The simulator checks these
+/// invariants:
+///
+/// - While the owner compares, no follower has a session, and no answer waits.
+/// - Before the owner serves, it has carried out no write, so only reads wait.
+/// - From the beginning of its term, `firstVersion` ≤ `settled` ≤ `last`. Here `last` is the version of the latest
+///   write, and all replicas in sync have every write up to `settled`.
+/// - In its term, a follower's `have` is at most `last`. It is at least `settled`, unless no write has been settled yet.
+/// - No answer waits for a version above `last`.
+///
+/// Methods get this member's replica of the partition as `local`.
 struct PartitionOwner {
-  /// An owner asks the other members with a copy which changes they have. Members that have got the question and
-  /// have not answered are asked again at this interval.
-  static let openInterval = Duration.milliseconds(200)
+  enum Phase {
+    /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
+    case comparing(DiskComparison)
+    /// The owner has every acknowledged write. It sends the followers what they lack, and waits until the lease of a
+    /// former owner has ended.
+    case catchingUp
+    /// The owner waits until all complete replicas have stored the first version of its term, which belongs to no write.
+    case beginningTerm(firstVersion: UInt64)
+    /// The owner carries out calls.
+    case serving(firstVersion: UInt64)
+  }
 
-  /// Version of the map that made this member the owner of the partition.
-  let ownerEpoch: PlacementMap.Version
-  private(set) var followers: [FollowerProgress] = []
-  /// Set while the owner checks whether other members have later entries, before it sends any of its own.
-  private(set) var comparison: DiskComparison?
-  /// The version with which this owner's term begins; nil while copies still lack entries. It belongs to no change.
-  private(set) var firstVersion: UInt64?
-  /// Whether calls are answered. This begins once all copies have this member's entries and the term's first version,
-  /// and no former owner serves reads any more.
-  private(set) var isServing = false
-  /// Whether no change may be acknowledged or shown, since the partition has no second holder.
-  private(set) var isFrozen = false
-  private(set) var majorityDemand = MajorityDemand.absent
-  /// Counts the reads that have waited for a majority. Each patch belongs to the round in which it was made.
-  private var round: UInt64 = 0
-  /// Version of the latest change that was acknowledged although some copies lacked it.
-  private(set) var lastByMajority: UInt64 = 0
-  /// Answers that wait until all copies in sync have a change, in the order of their calls.
-  private var answers: [WaitingAnswer] = []
-  private var answered = 0
-  /// Answers that wait until a majority of the copies has a change, in the order of their calls.
-  private(set) var majorityAnswers: Deque<WaitingAnswer> = []
-  /// Versions of changes that were answered from `majorityAnswers` although some copies lacked them.
-  private(set) var answeredByMajority: Set<UInt64> = []
-  /// Calls that list entries, and wait for the next change of them.
-  private(set) var lists: [PendingStoreLongPoll] = []
-  /// Updates by the application that wait or run, by the keys of their entries.
-  private(set) var updates: [EntryKey: ReadModifyWriteQueue] = [:]
-
-  init(since ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }
-
-  /// An answer to a call that is held back until all copies have a change.
+  /// An answer that is held back.
   struct WaitingAnswer {
     let call: StoreCallID
     let outcome: StoreOutcome
     let verdict: StoreVerdict
-    /// Version of the change that all copies must have before this answer is sent to the caller.
-    let after: UInt64
-    /// Whether the answer tells the state of an entry. The owner may send it only while no other member can become the
-    /// owner.
-    let isReading: Bool
-    /// When the answer began to wait. The change was made before.
-    let begun: Duration
-    /// For a read by majority: the first round whose patches were made after the read began. 0 for other answers.
-    var round: UInt64 = 0
+    var need: AnswerRule.Need
   }
 
-  // MARK: Answers to callers
+  /// Version of the map that made this member the owner of the partition.
+  let ownerEpoch: PlacementMap.Version
+  private(set) var phase: Phase
+  /// Whether the partition lacks the second complete replica that a quorum demands. In any phase, a frozen owner takes
+  /// no write and settles none, and it does not begin to serve.
+  private(set) var isFrozen = false
+  /// The other members that have the partition, or are getting it.
+  var followers: [FollowerProgress] = []
 
-  /// The latest change that all copies in sync have, this member's disk included. Callers may see changes up to it. Nil
-  /// while it is unknown what a copy lacks, and while the owner `isFrozen`.
-  ///
-  /// - Parameters:
-  ///   - last: the latest change.
-  ///   - records: what this member's disk has.
-  func settledVersion(
-    last: UInt64, _ records: inout PartitionDiskState, in node: borrowing ComponentContext
-  ) -> UInt64? {
-    records.noteWritten(in: node)
-    guard !isFrozen else { return nil }
-    var version = last
-    for follower in followers where follower.isInSync {
-      guard let have = follower.have else { return nil }
-      version = min(version, have)
-    }
-    return min(version, records.writtenVersion)
+  /// Answers that wait for all replicas in sync, in the order of their calls.
+  var answers: Deque<WaitingAnswer> = []
+  var majority = MajorityAnswers()
+  /// Calls that list entries, and wait for the next write to them.
+  var lists: [PendingStoreLongPoll] = []
+  /// Updates by the application that wait or run, by the keys of their entries.
+  var updates: [EntryKey: ReadModifyWriteQueue] = [:]
+
+  /// - Parameter comparison: nil if this member's replica is known to have every acknowledged write.
+  init(since ownerEpoch: PlacementMap.Version, comparison: DiskComparison?) {
+    self.ownerEpoch = ownerEpoch
+    phase = comparison.map(Phase.comparing) ?? .catchingUp
   }
 
-  enum Readiness { case ready, waits, needsLease }
+  var comparison: DiskComparison? { if case .comparing(let comparison) = phase { comparison } else { nil } }
+  var isServing: Bool { if case .serving = phase { true } else { false } }
 
-  /// Whether an answer that depends on a change may be sent to its caller.
-  ///
-  /// - Parameters:
-  ///   - settled: see `settledVersion`.
-  ///   - isPermitted: whether this member may still answer as an owner.
-  func readiness(after version: UInt64, isReading: Bool, settled: UInt64, isPermitted: Bool, at now: Duration)
-    -> Readiness
-  {
-    guard version <= settled, isPermitted else { return .waits }
-    return !isReading || holdsLease(at: now) ? .ready : .needsLease
-  }
-
-  var isWaiting: Bool { answered < answers.count || !majorityAnswers.isEmpty }
-  var nextAnswer: WaitingAnswer? { answered < answers.count ? answers[answered] : nil }
-
-  mutating func wait(with answer: WaitingAnswer, forMajority isForMajority: Bool) {
-    guard isForMajority else { return answers.append(answer) }
-    var answer = answer
-    if answer.isReading {
-      round += 1
-      answer.round = round
-    }
-    majorityAnswers.append(answer)
-  }
-
-  mutating func noteMajorityCall(at now: Duration) { majorityDemand.noteCall(at: now) }
-
-  mutating func advanceMajorityDemand(isInMap: Bool, idleTime: Duration, at now: Duration) {
-    majorityDemand.advance(isInMap: isInMap, idleTime: idleTime, at: now)
-  }
-
-  mutating func popAnswer() {
-    answered += 1
-    // Sent answers are removed many at a time, because that costs less.
-    if answered == answers.count || answered >= 1_024 {
-      answers.removeFirst(answered)
-      answered = 0
-    }
-  }
-
-  /// The latest change that a majority of the copies has, this member's included.
-  ///
-  /// - Parameters:
-  ///   - own: the latest change that this member has, on disk where it keeps entries there.
-  ///   - lag: how many holders may lack the change.
-  /// - Returns: nil while a copy would begin to serve as the next owner without asking the others for what it lacks.
-  func majorityVersion(own: UInt64, lag: Int) -> UInt64? {
-    let others = followers.filter(\.isInSync)
-    guard others.allSatisfy(\.isPrepared) else { return nil }
-    let versions = (others.filter(\.isHolder).map { $0.have ?? 0 } + [own]).sorted()
-    // A member that still makes its copy must have every acknowledged change: the next owner may hear from it alone.
-    return others.filter { !$0.isHolder }.reduce(versions[min(lag, versions.count - 1)]) { min($0, $1.have ?? 0) }
-  }
-
-  /// The latest round of which all copies in sync have confirmed a patch, except for `lag` holders.
-  func confirmedRound(lag: Int) -> UInt64 {
-    let others = followers.filter(\.isInSync)
-    let rounds = (others.filter(\.isHolder).map(\.confirmedRound) + [round]).sorted()
-    return others.filter { !$0.isHolder }.reduce(rounds[min(lag, rounds.count - 1)]) { min($0, $1.confirmedRound) }
-  }
-
-  /// - Parameter settled: all copies have every change up to this version.
-  mutating func popMajorityAnswer(settled: UInt64) {
-    guard let answer = majorityAnswers.popFirst(), answer.after > settled else { return }
-    answeredByMajority.insert(answer.after)
-    lastByMajority = max(lastByMajority, answer.after)
-    if answeredByMajority.count > 2 * LocalPartition.lagLimit {
-      answeredByMajority = answeredByMajority.filter { $0 > settled }
-    }
-  }
-
-  // MARK: Calls and updates that wait
-
-  /// Adds a call that lists entries and waits for a change. An earlier attempt of the call must have been removed
-  /// before.
-  mutating func wait(with list: PendingStoreLongPoll) { lists.append(list) }
-
-  mutating func dropList(of call: StoreCallID) { lists.removeAll { $0.call == call } }
-
-  mutating func takeLists() -> [PendingStoreLongPoll] {
-    defer { lists = [] }
-    return lists
-  }
-
-  mutating func append(_ item: ReadModifyWriteQueue.Item, for key: EntryKey) {
-    updates[key, default: ReadModifyWriteQueue()].append(item)
-  }
-
-  /// Sets the queue of an entry's updates; nil when none are left.
-  mutating func setUpdates(_ queue: ReadModifyWriteQueue?, of key: EntryKey) { updates[key] = queue }
-
-  /// Removes the updates that the application has carried out.
-  mutating func endUpdates(of key: EntryKey) { updates[key]?.running = [] }
-
-  // MARK: Comparison with other members' disks
-
-  mutating func compare(from comparison: DiskComparison) { self.comparison = comparison }
-
-  mutating func endComparison() { comparison = nil }
-
-  /// Updates the comparison with other members' disks. Does nothing when none is under way.
-  @discardableResult
-  mutating func updateComparison<Result>(_ body: (inout DiskComparison) -> Result) -> Result? {
-    guard var changed = comparison else { return nil }
-    defer { comparison = changed }
-    return body(&changed)
-  }
-
-  // MARK: Followers, the members that get each change
-
-  /// Number of members that have every confirmed change, this one included.
-  var inSyncCount: Int { 1 + followers.count(where: \.isInSync) }
-
-  /// Takes the followers from the partition map: the other members with a copy, and members that are making one.
-  mutating func follow(_ place: PlacementMap.Partition, isFrozen: Bool) {
-    self.isFrozen = isFrozen
+  /// Takes the followers from a new partition map.
+  mutating func use(_ place: PlacementMap.Partition, _ local: inout LocalReplica, in context: inout StoreContext) {
+    isFrozen = context.hasQuorum && place.isFrozen(copies: context.map.copies)
     let before = followers
     followers = (place.holders.dropFirst() + place.moves.map(\.target)).map { id in
       var follower = before.first { $0.id == id } ?? FollowerProgress(id: id, isHolder: false)
       follower.isHolder = place.holders.contains(id)
       return follower
     }
+    openFollowers(local, in: &context)
+    settle(&local, in: &context)
   }
 
-  /// Changes what the owner knows of a follower. Does nothing if the member is not a follower.
-  mutating func update(_ id: NodeID, _ body: (inout FollowerProgress) -> Void) {
-    guard let place = followers.indices.first(where: { followers[$0].id == id }) else { return }
-    body(&followers[place])
+  // MARK: Transitions
+
+  /// Lets the comparison make progress, which never changes the phase. Does nothing in other phases.
+  mutating func updateComparison(_ body: (inout DiskComparison) -> Void) {
+    guard var comparison else { return }
+    body(&comparison)
+    phase = .comparing(comparison)
   }
 
-  /// Selects followers that still have to report which changes they have, or have ignored a message.
-  mutating func followersToOpen(in context: inout StoreContext) -> [NodeID] {
-    var found: [NodeID] = []
-    let now = context.now
-    // While the owner waits for other copies in memory, a report stays valid. It may have several megabytes.
-    let known = comparison.map { $0.isOfDisks ? [:] : $0.states } ?? [:]
-    for place in followers.indices where known[followers[place].id] == nil {
-      let id = followers[place].id
-      if let since = followers[place].silentSince(at: now), context.hasHandled(id, allSentBy: since) {
-        followers[place].interrupt()
-      }
-      guard followers[place].session == nil else { continue }
-      if let asked = followers[place].askedAt {
-        guard now >= asked + Self.openInterval, context.hasHandled(id, allSentBy: asked) else { continue }
-      }
-      followers[place].ask(at: now)
-      found.append(followers[place].id)
+  /// Follows the end of the comparison.
+  mutating func beginCatchingUp() { phase = .catchingUp }
+
+  /// Begins the term, and then begins to serve, as soon as each step is safe.
+  mutating func advancePhase(_ local: inout LocalReplica, in context: inout StoreContext) {
+    if case .catchingUp = phase, mayAdvance(withReplicasAt: 0, local, in: context) { beginTerm(&local, in: &context) }
+    guard case .beginningTerm(let first) = phase, mayAdvance(withReplicasAt: first, local, in: context) else { return }
+    local.records.noteWritten(in: context.node)
+    guard local.records.writtenVersion >= first else { return }
+    phase = .serving(firstVersion: first)
+    takeOverEntries(&local, in: &context)
+  }
+
+  /// Whether every complete replica has confirmed all entries up to a version, and no former owner serves reads.
+  private func mayAdvance(
+    withReplicasAt version: UInt64, _ local: borrowing LocalReplica, in context: borrowing StoreContext
+  ) -> Bool {
+    guard !isFrozen else { return false }
+    for follower in followers where follower.isHolder {
+      guard let have = follower.have, have >= version else { return false }
     }
-    return found
+    let mayFormerOwnerRead = local.holder.isBound(besides: context.nodeID, at: context.now)
+    return !mayFormerOwnerRead
   }
 
-  /// Sends a patch, a message with changed entries, to each follower that `isMeant` selects.
-  mutating func sendPatches(
-    of partition: Int, _ replica: borrowing PartitionReplica, entries: [(key: EntryKey, entry: StoredEntry?)],
-    notes: [DeduplicatedCallResult], to isMeant: (FollowerProgress) -> Bool, in context: inout StoreContext
-  ) {
-    var changes: [UInt8]?
-    if followers.count > 1, !entries.isEmpty {
-      var buffer = context.node.takeBuffer()
-      ReplicationBatch.write(entries, notes, to: &buffer)
-      changes = buffer
-    }
-    for place in followers.indices where isMeant(followers[place]) {
-      let patch = followers[place].patch(
-        of: partition, replica, entries: entries, notes: notes, round: round, at: context.now)
-      if let patch { context.send(patch, changes: changes, to: followers[place].id) }
-    }
-    if let changes { context.node.reuse(changes) }
-  }
-
-  /// Sends the next message with missing entries to each follower that has confirmed the message before, as far as
-  /// `CatchUpWindow` allows.
-  mutating func sendParts(of partition: Int, _ replica: PartitionReplica, in context: inout StoreContext) {
-    for place in followers.indices where !followers[place].awaitsPart {
-      let (id, isHolder) = (followers[place].id, followers[place].isHolder)
-      context.parts.end(partition, at: id)
-      guard !followers[place].isWhole,
-        !followers[place].lacksEntries || context.hasRoomForPart(to: id, isForHolder: isHolder),
-        let patch = followers[place].nextPart(of: partition, replica, at: context.now)
-      else { continue }
-      let size = patch.entries.reduce(0) { $0 + $1.key.count + ($1.entry?.value?.count ?? 0) }
-      if size > 0 {
-        context.parts.append(
-          .init(partition: partition, receiver: id, isForHolder: isHolder, byteCount: size, sentAt: context.now))
-      }
-      context.send(.patch(patch), to: id)
-    }
-  }
-
-  // MARK: Readiness to answer calls
-
-  /// Whether every copy has all entries, and also `firstVersion` once that is set.
-  var isReadyToServe: Bool {
-    !isServing && !isFrozen && comparison == nil
-      && followers.allSatisfy { !$0.isHolder || $0.have.map { $0 >= firstVersion ?? 0 } ?? false }
-  }
-
-  /// Begins this owner's term with a version of its own. The next patch (changed entries) tells all copies of the term,
-  /// and they write it to disk.
-  mutating func beginTerm(at version: UInt64) {
-    firstVersion = version
+  /// Gives the term a version of its own, and writes it to the disks of all replicas before a call is answered. After a
+  /// restart of all members, these disks thus count as later than the disk of a member that missed the term. Otherwise,
+  /// unacknowledged writes on that disk would return, although callers have been told that they were not made.
+  private mutating func beginTerm(_ local: inout LocalReplica, in context: inout StoreContext) {
+    // A coordinator's epoch follows the clock, so versions start above all that an earlier cluster may have assigned.
+    // A former owner whose clock was ahead may have begun its term above the latest write here. New writes below that
+    // would count as present in all replicas at once.
+    let first = max(local.replica.end + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
+    local.replica.noteVersion(first)
+    // All replicas have every write before this version, and the version itself belongs to no write.
+    local.replica.settle(first)
+    local.replica.completeReach()
+    local.replica.keepResults(since: ownerEpoch)
+    local.keepState(in: &context)
+    if context.isOnDisk { local.records.append(first, in: context.node) }
+    phase = .beginningTerm(firstVersion: first)
     for place in followers.indices { followers[place].announceEpoch() }
+    sendEmptyPatch(local, in: &context) { _ in true }
   }
 
-  mutating func beginToServe() { isServing = true }
+  /// Takes on the eviction and the expiry of the entries that earlier owners have left.
+  private mutating func takeOverEntries(_ local: inout LocalReplica, in context: inout StoreContext) {
+    local.records.endGaps()
+    for (key, size) in local.replica.evictables { context.evictables.append(key, in: local.number, size: size) }
+    for key in local.replica.endedKeys(at: context.now) {
+      guard let entry = local.replica.entries[key] else { continue }
+      expire(entry, key, &local, in: &context)
+    }
+  }
 
-  /// Whether the owner waits for a follower, or has not begun to serve.
-  var isBusy: Bool {
-    isWaiting || !isServing
-      || followers.indices.contains {
-        followers[$0].session == nil || !followers[$0].isWhole || followers[$0].isAwaited
+  // MARK: Invariants
+
+  /// The invariant that this owner breaks beside its replica; nil if all hold.
+  func brokenInvariant(beside replica: borrowing PartitionReplica) -> String? {
+    let needs = (answers + majority.waiting).map(\.need)
+    if !isServing, needs.contains(where: { !$0.isReading }) { return "it holds the answer to a write before it serves" }
+    let latest = replica.end
+    if needs.contains(where: { $0.version > latest }) { return "an answer waits for a write that was never made" }
+    switch phase {
+    case .comparing:
+      if !needs.isEmpty { return "it holds an answer while it compares replicas" }
+      return followers.contains { $0.session != nil } ? "it sends entries while it compares replicas" : nil
+    case .catchingUp: return nil
+    case .beginningTerm(let first), .serving(let first):
+      if replica.settled < first { return "its settled version is from before its term" }
+      if replica.settled > replica.last { return "it has settled a write that was never made" }
+      for have in followers.compactMap(\.have) {
+        if have > replica.last { return "a follower has confirmed a write that was never made" }
+        if max(have, first) < replica.settled { return "it has settled a write that a follower in sync lacks" }
       }
+      return nil
+    }
   }
-
-  /// Whether it is certain that no other member has become the owner.
-  func holdsLease(at now: Duration) -> Bool { followers.allSatisfy { !$0.isInSync || $0.leaseEnd > now } }
 }
