@@ -168,30 +168,22 @@ extension Dissemination {
 
   // MARK: Receiving updates from a broadcast tree
 
-  /// Handles acks, and updates of broadcast trees that were received before and only need another ack. Returns true
-  /// when the datagram must be processed further.
-  mutating func isFresh(
-    _ header: DatagramHeader, from sender: NodeID, in context: inout EngineContext
-  ) -> Bool {
-    guard header.type == .tree else {
-      acknowledged(header.sequence, from: context.farRegion(of: sender), in: &context)
-      return false
-    }
-    guard answersFor(header, in: context),
-      !tree.note(DatagramAttemptNumbering.number(of: header.sequence), from: sender)
-    else {
-      return true
-    }
+  /// Drops a datagram of a broadcast tree that was received before, and acknowledges it again. Returns false for a new
+  /// datagram, which it remembers.
+  mutating func dropIfRepeated(_ header: DatagramHeader, from sender: NodeID, in context: inout EngineContext) -> Bool {
+    guard answersFor(header, in: context) else { return false }
     let exchange = DatagramAttemptNumbering.number(of: header.sequence)
+    let isNew = tree.note(exchange, from: sender)
+    guard !isNew else { return false }
     let isWaiting = handovers.contains {
       $0.sender == sender && DatagramAttemptNumbering.number(of: $0.sequence) == exchange
     }
     if !isWaiting { acknowledge(header.sequence, to: sender, in: &context) }
-    return false
+    return true
   }
 
   /// Ends the repeats of updates to a part of a broadcast tree, because a member there has acknowledged them.
-  private mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout EngineContext) {
+  mutating func acknowledged(_ sequence: UInt32, from region: UInt32?, in context: inout EngineContext) {
     let exchange = DatagramAttemptNumbering.number(of: sequence)
     guard let forward = tree[exchange], forward.sends > 0 else { return }
     repeatBudget.earn()

@@ -11,115 +11,181 @@ extension Engine {
     receive(bytes, from: sender, by: .datagram)
   }
 
-  mutating func receive(
-    _ bytes: RawSpan, from sender: NodeID, by way: DatagramPath
-  ) {
+  mutating func receive(_ bytes: RawSpan, from sender: NodeID, by way: DatagramPath) {
     guard context.phase == .admitted || context.phase == .leaving else {
       if context.phase == .joining { joiner.answerCheck(bytes, from: sender, by: way, in: &context) }
       return
     }
     context.counters.datagramsReceived += 1
     var reader = ByteReader(bytes)
-    let header: DatagramHeader
-    let fieldBytes: Int
-    let differing: DigestBucketBitmap?
-    var isUnknownSender: Bool
-    let wasDead = context.members.find(sender).map { context.members.status($0) == .dead } ?? false
-    let incarnation = context.members.me.incarnation
-    // When the updates of a broadcast tree's datagram arose.
-    var bornAt: Instant?
     do throws(WireError) {
-      header = try DatagramHeader(from: &reader)
-      fieldBytes = reader.remaining
-      if wasDead || detector.suspicions.count > 0 && detector.suspicions[sender] != nil {
-        context.outbox.found(.heardFromAbsent, about: sender)
+      let header = try DatagramHeader(from: &reader)
+      guard let datagram = admit(header, from: sender, by: way) else { return }
+      switch header.type {
+      case .ping: try receivePing(datagram, &reader)
+      case .ack: try receiveAck(datagram, &reader)
+      case .pingRequest: try receivePingRequest(datagram, &reader)
+      case .nack: try receiveNack(datagram, &reader)
+      case .gossip: try takePiggyback(of: datagram, &reader)
+      case .tree: try receiveTree(datagram, bytes, &reader)
+      case .treeAck: receiveTreeAck(datagram)
+      case .digest: try receiveDigest(datagram, &reader)
+      case .entries: try receiveEntries(datagram, &reader)
+      case .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest, .leaseAnswer, .leaseRelease:
+        try takeCoordination(header, &reader, from: sender)
+      case .dialRequest: if let index = context.members.find(sender) { dialRequested(header.sequence, by: index) }
+      case .relayed: try takeRelayed(bytes, &reader, from: sender)
       }
-      // While this member downloads the member list, it knows few others. So it accepts datagrams from every
-      // authenticated process.
-      isUnknownSender = context.members.find(sender) == nil && !context.isDownloading
-      if isUnknownSender, isOverheard(header, from: sender) { return }
-      if header.type == .dialRequest {
-        if let index = context.members.find(sender) { dialRequested(header.sequence, by: index) }
-        return
-      }
-      if header.type == .relayed { return try takeRelayed(bytes, &reader, from: sender) }
-      if header.type.isCoordination || header.type.isLease {
-        return try takeCoordination(header, &reader, from: sender)
-      }
-      if header.type.isShort {
-        if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
-        if header.type == .treeAck { detector.answerCame(from: sender, in: &context) }
-        if !dissemination.isFresh(header, from: sender, in: &context) { return }
-      }
-      if header.type == .entries {
-        let head = try AntiEntropyHeader(from: &reader)
-        if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
-        _ = observe(header, of: sender)
-        try takeEntries(head, &reader, sequence: header.sequence, from: sender)
-        return
-      }
-      differing = header.type == .digest ? try context.members.table.digest.differences(from: &reader) : nil
-      var extraAge: Nanoseconds = 0
-      while let field = try reader.nextField() {
-        if header.type == .tree, field.tag == FieldTag.age {
-          let trip = context.roundTrip(to: context.farRegion(of: sender)).smoothed / 2
-          bornAt = context.now.earlier(by: try UpdateAge.read(field.bytes) + trip)
-          continue
-        }
-        if field.tag == FieldTag.extraAge {
-          extraAge = try UpdateAge.read(field.bytes)
-          continue
-        }
-        let origin = UpdateOrigin(source: UpdateSource(header), teller: sender, bornAt: bornAt?.earlier(by: extraAge))
-        extraAge = 0
-        // From an unknown sender, accept only its own record. Skip all other fields until that record has made the
-        // sender a member.
-        if isUnknownSender, try !field.isRecord(of: sender) { continue }
-        try take(field, from: origin)
-        if context.phase == .stopped { return }
-        if isUnknownSender { isUnknownSender = context.members.find(sender) == nil }
-      }
+    } catch .unknownType {
+      context.counters.rejectedUnknownType += 1
     } catch {
-      if error == .unknownType {
-        context.counters.rejectedUnknownType += 1
-      } else {
-        context.counters.rejectedMalformedDatagram += 1
-      }
-      return
+      context.counters.rejectedMalformedDatagram += 1
     }
-    if header.type == .tree {
-      let fields = bytes.extracting((bytes.byteCount - fieldBytes)...)
-      dissemination.passOn(fields, header: header, bornAt: bornAt, from: sender, in: &context)
-      return
-    }
-    if header.type == .ack, acknowledged(header.sequence, by: sender, over: way) { return }
-    guard let index = context.members.find(sender), index != context.members.myIndex else {
-      context.counters.rejectedUnknownSender += 1
-      return
-    }
-    detector.heard(sender, in: &context)
-    if wasDead, context.members.status(index).isLiving { antiEntropy.metAgain(index, in: &context) }
-    if let differing {
-      antiEntropy.answerDigest(differingIn: differing, sequence: header.sequence, from: index, in: &context)
-      return
-    }
-    answer(
-      header, from: index, by: way, hasRefuted: context.members.me.incarnation != incarnation && context.isUsingTrees)
   }
 
-  /// Handles a datagram of an unknown process, if it needs no further work. Returns true when the datagram belongs to
-  /// the check of a newcomer's address, or was dropped because only members may send it.
-  private mutating func isOverheard(
-    _ header: DatagramHeader, from sender: NodeID
-  ) -> Bool {
-    switch header.type {
-    case .ping, .ack: return acceptor.heard(header, from: sender, in: &context)
-    case .gossip, .nack, .pingRequest, .digest: return false
-    case .tree, .treeAck, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest,
-      .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
-      context.counters.rejectedUnknownSender += 1
-      return true
+  /// A received datagram, and what this member knew before it applied the datagram's updates.
+  private struct Datagram {
+    let header: DatagramHeader
+    let sender: NodeID
+    let way: DatagramPath
+    /// Whether the sender was unknown, so that only its own record may be taken from it.
+    let isFromStranger: Bool
+    let wasSenderDead: Bool
+    let ownIncarnation: UInt64
+  }
+
+  /// Decides whether a datagram is handled further. Returns nil for one of an unknown process that only members may
+  /// send, and for one that has served the check of a joiner's address.
+  private mutating func admit(_ header: DatagramHeader, from sender: NodeID, by way: DatagramPath) -> Datagram? {
+    let index = context.members.find(sender)
+    let wasDead = index.map { context.members.status($0) == .dead } ?? false
+    let isSuspected = detector.suspicions.count > 0 && detector.suspicions[sender] != nil
+    if wasDead || isSuspected { context.outbox.found(.heardFromAbsent, about: sender) }
+    // While this member downloads the member list, it knows few others. So it accepts datagrams from every
+    // authenticated process.
+    let isFromStranger = index == nil && !context.isDownloading
+    if isFromStranger {
+      switch header.type {
+      case .ping, .ack: if acceptor.heard(header, from: sender, in: &context) { return nil }
+      case .gossip, .nack, .pingRequest, .digest: break
+      case .tree, .treeAck, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection, .leaseRequest,
+        .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
+        context.counters.rejectedUnknownSender += 1
+        return nil
+      }
     }
+    return Datagram(
+      header: header, sender: sender, way: way, isFromStranger: isFromStranger, wasSenderDead: wasDead,
+      ownIncarnation: context.members.me.incarnation)
+  }
+
+  // MARK: Probes
+
+  private mutating func receivePing(_ ping: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    guard let index = try takePiggyback(of: ping, &reader) else { return }
+    let hasRefuted = context.members.me.incarnation != ping.ownIncarnation
+    let hasNews = hasRefuted && context.isUsingTrees || context.phase == .leaving
+    context.send(.ack, sequence: ping.header.sequence, to: index, introducingMyself: hasNews, by: ping.way)
+    if joiner.isWaitingForList { antiEntropy.startStreamRepair(with: index, in: &context) }
+    if context.isOfFirstRelease(ping.header) { context.outbox.warnings.append(.firstRelease(ping.sender)) }
+    _ = compareLists(by: ping.header, of: ping.sender)
+  }
+
+  private mutating func receiveAck(_ ack: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    try takeUpdates(of: ack, &reader)
+    guard context.phase != .stopped else { return }
+    // A joiner, which is no member yet, may have sent the ack.
+    completePing(ack.header.sequence, by: ack.sender, over: ack.way)
+    guard let index = noteSender(of: ack) else { return }
+    if context.isOfFirstRelease(ack.header) { context.outbox.warnings.append(.firstRelease(ack.sender)) }
+    // Member lists are repaired only after an ack, because an ack shows that datagrams get through both ways.
+    let isRepairDue = compareLists(by: ack.header, of: ack.sender)
+    if isRepairDue, context.members.status(index).isLiving { antiEntropy.startRepair(with: index, in: &context) }
+  }
+
+  private mutating func receivePingRequest(_ request: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    guard let index = try takePiggyback(of: request, &reader) else { return }
+    relay(request.header, requester: index)
+  }
+
+  private mutating func receiveNack(_ nack: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    guard try takePiggyback(of: nack, &reader) != nil else { return }
+    detector.nacked(nack.header.sequence, by: nack.sender, in: &context)
+  }
+
+  // MARK: Broadcast trees
+
+  private mutating func receiveTree(
+    _ datagram: Datagram, _ bytes: RawSpan, _ reader: inout ByteReader
+  ) throws(WireError) {
+    let (header, sender) = (datagram.header, datagram.sender)
+    if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
+    if dissemination.dropIfRepeated(header, from: sender, in: &context) { return }
+    let fields = bytes.extracting((bytes.byteCount - reader.remaining)...)
+    let bornAt = try takeUpdates(of: datagram, &reader)
+    guard context.phase != .stopped else { return }
+    dissemination.passOn(fields, header: header, bornAt: bornAt, from: sender, in: &context)
+  }
+
+  private mutating func receiveTreeAck(_ ack: Datagram) {
+    if context.members.find(ack.sender) != nil { detector.heard(ack.sender, in: &context) }
+    detector.answerCame(from: ack.sender, in: &context)
+    dissemination.acknowledged(ack.header.sequence, from: context.farRegion(of: ack.sender), in: &context)
+  }
+
+  // MARK: Updates
+
+  /// Applies the updates that travel on a datagram, and then notes that its sender was heard.
+  ///
+  /// - Returns: the sender's slot; nil if the sender is no other member, or an update has stopped this member.
+  @discardableResult
+  private mutating func takePiggyback(of datagram: Datagram, _ reader: inout ByteReader) throws(WireError) -> SlotIndex? {
+    try takeUpdates(of: datagram, &reader)
+    return noteSender(of: datagram)
+  }
+
+  /// Returns the sender's slot; nil if the sender is no other member, or this member has stopped.
+  private mutating func noteSender(of datagram: Datagram) -> SlotIndex? {
+    guard context.phase != .stopped else { return nil }
+    guard let index = context.members.find(datagram.sender), index != context.members.myIndex else {
+      context.counters.rejectedUnknownSender += 1
+      return nil
+    }
+    detector.heard(datagram.sender, in: &context)
+    if datagram.wasSenderDead, context.members.status(index).isLiving { antiEntropy.metAgain(index, in: &context) }
+    return index
+  }
+
+  /// Applies the fields of a datagram, until they end or one has stopped this member.
+  ///
+  /// - Returns: when the updates arose, if a broadcast tree has brought them.
+  @discardableResult
+  private mutating func takeUpdates(of datagram: Datagram, _ reader: inout ByteReader) throws(WireError) -> Instant? {
+    let sender = datagram.sender
+    var isStranger = datagram.isFromStranger
+    var bornAt: Instant?
+    var extraAge: Nanoseconds = 0
+    while let field = try reader.nextField() {
+      if datagram.header.type == .tree, field.tag == FieldTag.age {
+        let trip = context.roundTrip(to: context.farRegion(of: sender)).smoothed / 2
+        bornAt = context.now.earlier(by: try UpdateAge.read(field.bytes) + trip)
+        continue
+      }
+      if field.tag == FieldTag.extraAge {
+        extraAge = try UpdateAge.read(field.bytes)
+        continue
+      }
+      let origin = UpdateOrigin(
+        source: UpdateSource(datagram.header), teller: sender, bornAt: bornAt?.earlier(by: extraAge))
+      extraAge = 0
+      // From an unknown sender, accept only its own record. Skip all other fields until that record has made the
+      // sender a member.
+      if isStranger, try !field.isRecord(of: sender) { continue }
+      try take(field, from: origin)
+      if context.phase == .stopped { break }
+      if isStranger { isStranger = context.members.find(sender) == nil }
+    }
+    return bornAt
   }
 
   /// Applies one field of a datagram, such as an update about a member. Skips unknown fields, which come from later
@@ -155,35 +221,17 @@ extension Engine {
     }
   }
 
-  private mutating func answer(
-    _ header: DatagramHeader, from index: SlotIndex, by way: DatagramPath, hasRefuted: Bool
-  ) {
-    switch header.type {
-    case .ping:
-      let hasNews = hasRefuted || context.phase == .leaving
-      context.send(.ack, sequence: header.sequence, to: index, introducingMyself: hasNews, by: way)
-      if joiner.isWaitingForList { antiEntropy.startStreamRepair(with: index, in: &context) }
-    case .pingRequest:
-      relay(header, requester: index)
-      return
-    case .nack:
-      detector.nacked(header.sequence, by: context.members.id(index), in: &context)
-      return
-    case .gossip, .tree, .treeAck, .digest, .entries, .coordinationQuery, .coordinationAnswer, .coordinationElection,
-      .leaseRequest, .leaseAnswer, .leaseRelease, .dialRequest, .relayed:
-      return
-    case .ack: break
-    }
-    if context.isOfFirstRelease(header) { context.outbox.warnings.append(.firstRelease(context.members.id(index))) }
-    // Compare and repair member lists only after an ack, because an ack shows that datagrams get through both ways.
-    if observe(header, of: context.members.id(index)), header.type == .ack, context.members.status(index).isLiving {
-      antiEntropy.startRepair(with: index, in: &context)
-    }
+  // MARK: Anti-entropy
+
+  private mutating func receiveDigest(_ digest: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    let differing = try context.members.table.digest.differences(from: &reader)
+    guard let index = try takePiggyback(of: digest, &reader) else { return }
+    antiEntropy.answerDigest(differingIn: differing, sequence: digest.header.sequence, from: index, in: &context)
   }
 
   /// Compares this member's member list with that of a datagram's sender, by their hashes. Returns true when the two
   /// members should exchange the differences of their lists.
-  private mutating func observe(_ header: DatagramHeader, of sender: NodeID) -> Bool {
+  private mutating func compareLists(by header: DatagramHeader, of sender: NodeID) -> Bool {
     let agrees = header.fingerprint == context.members.fingerprint
     if agrees {
       detector.doubts.noteEqualList()
@@ -196,9 +244,11 @@ extension Engine {
 
   /// Merges the members that a peer has sent because its member list differs from this one's. Then sends what the peer
   /// lacks.
-  private mutating func takeEntries(
-    _ head: AntiEntropyHeader, _ reader: inout ByteReader, sequence: UInt32, from sender: NodeID
-  ) throws(WireError) {
+  private mutating func receiveEntries(_ datagram: Datagram, _ reader: inout ByteReader) throws(WireError) {
+    let (sequence, sender) = (datagram.header.sequence, datagram.sender)
+    let head = try AntiEntropyHeader(from: &reader)
+    if context.members.find(sender) != nil { detector.heard(sender, in: &context) }
+    _ = compareLists(by: datagram.header, of: sender)
     var offered: [MembershipUpdate.Claim] = []
     var contradicted: [SlotIndex] = []
     while let update = try reader.nextReceivedUpdate() {
@@ -212,14 +262,14 @@ extension Engine {
       head, offered: offered, contradicted: contradicted, sequence: sequence, from: sender, in: &context)
   }
 
-  /// Hands an ack to the probe or ping that waits for it. Returns true when this member has stopped because of the ack,
-  /// since an earlier member with its name is alive.
-  private mutating func acknowledged(
-    _ sequence: UInt32, by sender: NodeID, over way: DatagramPath
-  ) -> Bool {
-    if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return false }
-    if way == .datagram, detector.networkProof.takeAck(sequence, from: sender, at: context.now) { return false }
-    if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return false }
+  // MARK: Answered pings
+
+  /// Hands an ack to the probe or ping that waits for it. An ack of an earlier member with this member's name stops
+  /// this member.
+  private mutating func completePing(_ sequence: UInt32, by sender: NodeID, over way: DatagramPath) {
+    if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return }
+    if way == .datagram, detector.networkProof.takeAck(sequence, from: sender, at: context.now) { return }
+    if detector.probeAnswered(sequence, by: sender, over: way, in: &context) { return }
     let ping = context.pings.take(sequence: sequence, from: sender)
     detector.answerCame(from: sender, isLate: ping == nil, in: &context)
     if way == .datagram {
@@ -232,7 +282,7 @@ extension Engine {
       acceptor.answered(sequence, by: sender, in: &context)
       // An ack that is too late for its probe still shows that the sender lives, and hears this member.
       if context.members.find(sender) != nil { detector.answered(sender, in: &context) }
-      return false
+      return
     }
     switch ping.purpose {
     case .relay(let requester, let theirs):
@@ -249,6 +299,5 @@ extension Engine {
       detector.answered(suspect, in: &context)
     case .heal, .accused: break
     }
-    return context.phase == .stopped
   }
 }

@@ -168,7 +168,7 @@ package struct Engine: ~Copyable {
     defer { end(&outbox) }
     while let timer = context.timers.popDue(at: context.now) {
       switch timer.kind {
-      case .probe: probePeriod()
+      case .probe: beginPeriod()
       case .probeStep: detector.probeStep(sequence: UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .pendingPing: pingExpired(sequence: UInt32(truncatingIfNeeded: timer.key))
       case .suspicion: detector.suspicionDue(SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
@@ -207,19 +207,30 @@ package struct Engine: ~Copyable {
     }
   }
 
-  /// Does the work that is due once in each probe interval.
-  private mutating func probePeriod() {
+  /// Begins a protocol period: ends the probes of the last one, does the regular checks, and probes the next member.
+  private mutating func beginPeriod() {
     guard context.phase == .admitted else { return }
     detector.voterReach.advance(quorum: context.hasQuorum ? coordination.votes.list : nil, in: context)
-    // A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list, and
-    // then for a period in which anti-entropy brings what a broken link has withheld.
-    let probesFrom = dissemination.feed.hasJoined ? antiEntropy.heldUntil + context.settings.probeInterval : .zero
-    guard !context.isDownloading, context.now >= probesFrom else {
+    guard isReadyToProbe else {
       if joiner.isWaitingForList { _ = seeds.searchIfDue(in: &context) }
       return detector.skipPeriod(in: &context)
     }
     if dissemination.feed.startedAt == nil { acceptor.sources.endFeed() }
     if !context.uses(.adaptiveTimeout) { detector.concludePeriodic(in: &context) }
+    runRegularChecks()
+    detector.probePeriod(areViewsEqual: antiEntropy.consecutiveMatches > 0, in: &context)
+  }
+
+  /// A joiner probes once it has the member list. In a mass join, it also waits until its fellows have the list, and then
+  /// for a period in which anti-entropy brings what a broken link has withheld.
+  private var isReadyToProbe: Bool {
+    guard !context.isDownloading else { return false }
+    return !dissemination.feed.hasJoined || context.now >= antiEntropy.heldUntil + context.settings.probeInterval
+  }
+
+  /// Does the work besides probing that is due once in each period. It shares the timer of the probe, so that an idle
+  /// member wakes only once.
+  private mutating func runRegularChecks() {
     checkRival()
     detector.watchIsolation(in: &context)
     followChanges()
@@ -236,7 +247,6 @@ package struct Engine: ~Copyable {
     context.members.expireNewcomers(now: context.now)
     if context.isComparing { antiEntropy.healByTurns(in: &context) }
     if seeds.searchIfDue(in: &context) { foundCluster() }
-    detector.beginPeriod(areViewsEqual: antiEntropy.consecutiveMatches > 0, in: &context)
   }
 
   /// Tells the engine that this process did not run for `span`, or ran late by that time.

@@ -5,7 +5,7 @@ extension FailureDetector {
   ///
   /// - Parameter areViewsEqual: whether other members have the same member list. While lists differ, some members may
   ///   not get a probe. So this member also makes a random probe in every second period.
-  mutating func beginPeriod(areViewsEqual: Bool, in context: inout EngineContext) {
+  mutating func probePeriod(areViewsEqual: Bool, in context: inout EngineContext) {
     guard let myIndex = context.members.myIndex else { return }
     let aligned = alignedTarget(myself: myIndex, in: &context)
     let isShuffled = aligned == nil || !areViewsEqual && probeEpoch % 2 == 1
