@@ -196,7 +196,7 @@ package struct ClientEngine {
   private mutating func seek(_ endpoint: Endpoint, named seed: String, now: Instant, into outbox: inout Outbox) {
     guard queue.insert(endpoint) else { return }
     let wasEmpty = queue.isEmpty
-    if !queue.postpones(DialledSeed(address: seed, endpoint: endpoint), now: now) {
+    if !queue.postponeIfLate(DialledSeed(address: seed, endpoint: endpoint), now: now) {
       dial(endpoint, expected: .unknown, for: .home(seed: seed), now: now, into: &outbox)
     }
     if wasEmpty, let due = queue.due { timers.set(.batch, at: due) }

@@ -23,8 +23,8 @@ struct ClusterUIDGuard {
 }
 
 extension EngineContext {
-  /// Whether a process belongs to another cluster. Reports the process if it does.
-  mutating func reportsForeign(_ other: ClusterUID?, at endpoint: Endpoint?) -> Bool {
+  /// Reports a process if it belongs to another cluster. Returns whether it does.
+  mutating func reportIfForeign(_ other: ClusterUID?, at endpoint: Endpoint?) -> Bool {
     guard let other, cluster.isForeign(other) else { return false }
     report(ForeignClusterContact(endpoint: endpoint, cluster: other, time: now))
     return true
@@ -36,8 +36,8 @@ extension EngineContext {
   }
 
   /// Refuses the process at the other end of a stream if it belongs to another cluster. Returns whether it does.
-  mutating func refusesForeign(_ other: ClusterUID?, at endpoint: Endpoint?, on id: StreamID) -> Bool {
-    guard reportsForeign(other, at: endpoint) else { return false }
+  mutating func refuseIfForeign(_ other: ClusterUID?, at endpoint: Endpoint?, on id: StreamID) -> Bool {
+    guard reportIfForeign(other, at: endpoint) else { return false }
     write(.refused(.invalidRecord), on: id) { [uid = cluster.uid] in $0.writeField(uid) }
     drop(id)
     return true

@@ -102,8 +102,8 @@ extension EngineContext {
 
   // MARK: Processes that are joining
 
-  /// Whether a process has this member's election strategy. Reports the process if it has another one.
-  mutating func sharesElection(with record: MemberRecord) -> Bool {
+  /// Returns whether a process has this member's election strategy, and reports a process that has another one.
+  mutating func checkElection(with record: MemberRecord) -> Bool {
     guard record.election != settings.election else { return true }
     outbox.warnings.append(.otherElection(name: record.name, election: record.election))
     return false

@@ -34,8 +34,8 @@ extension Coordination {
     return index
   }
 
-  /// Whether this member's grant has run out since the last call. Until then, sets the timer for that moment.
-  mutating func hasGrantJustExpired(in context: inout EngineContext) -> Bool {
+  /// Returns true once when this member's grant has run out. Until then, sets the timer for that moment.
+  mutating func watchGrantExpiry(in context: inout EngineContext) -> Bool {
     if votes.noticeExpiry(at: context.now) { return true }
     if let expiry = votes.watchedExpiry { armCoordination(at: expiry, for: .lease, in: &context) }
     return false

@@ -27,8 +27,8 @@ struct OwnCondition {
   /// Since when the disk works again, while it still counts as impaired.
   var diskWorksSince: Instant? { diskReturnsAt.map { Instant(nanoseconds: $0.nanoseconds - Self.diskProbation) } }
 
-  /// Whether the last candidate has just gone while this member is impaired, so that it must decide again at once.
-  mutating func isCalledBack(in context: borrowing EngineContext) -> Bool {
+  /// Returns true once when the last candidate has gone while this member is impaired, so that it decides again at once.
+  mutating func takeCallBack(in context: borrowing EngineContext) -> Bool {
     guard !impairments.isEmpty, !context.members.table.coordination.hasCandidates else { return false }
     let version = context.members.table.coordination.version
     return exchange(&answeredVersion, with: version) != version

@@ -199,7 +199,7 @@ extension Dissemination {
   /// Returns whether records go by a feed: the open one, or a new one if they are many and all members can take part.
   ///
   /// - Parameter isCheap: whether the members to invite are so few that a feed pays for fewer bytes too.
-  mutating func opensFeed(forBytes bytes: Int, isCheap: Bool = false, in context: inout EngineContext) -> Bool {
+  mutating func openFeedIfWorthIt(forBytes bytes: Int, isCheap: Bool = false, in context: inout EngineContext) -> Bool {
     guard context.uses([.rangeTree, .joinRedirect, .batchedAnnouncements]) else { return false }
     guard !feed.isOpen(in: context) else { return true }
     guard isCheap || isWorthFeed(bytes, in: context),

@@ -27,8 +27,8 @@ extension Engine {
 
   /// Admits the candidates that have answered at their addresses, and announces them together.
   mutating func admitCohort() {
-    guard context.phase == .admitted, !acceptor.keepsGathering(in: &context) else { return }
-    let isFed = feeds(acceptor.waiting)
+    guard context.phase == .admitted, !acceptor.prolongGathering(in: &context) else { return }
+    let isFed = openFeed(for: acceptor.waiting)
     let room = isFed ? .max : dissemination.announcementRoom(in: &context)
     for candidate in acceptor.takeCohort(isFed: isFed, byteLimit: room, in: &context) where context.phase == .admitted {
       if let grant = acceptor.decide(on: candidate, in: &context) { admit(grant, isFed: isFed) }
@@ -39,14 +39,14 @@ extension Engine {
   }
 
   /// Returns whether a cohort is announced by a feed. Opens a feed if the demand makes this a mass join.
-  private mutating func feeds(_ cohort: [JoinCandidate]) -> Bool {
+  private mutating func openFeed(for cohort: [JoinCandidate]) -> Bool {
     guard let first = cohort.first, cohort.allSatisfy({ $0.isCurrent }) else {
       return false
     }
     let demand = acceptor.candidates.count
     let isMass = demand >= RecentJoiners.burst
     let recent = context.areNewcomersArriving ? context.members.newcomers.inRow : 0
-    return dissemination.opensFeed(
+    return dissemination.openFeedIfWorthIt(
       forBytes: isMass ? (demand + recent) * first.record.updateBytes : 0,
       isCheap: isMass && demand + recent >= context.members.livingCount / 2, in: &context)
   }
@@ -54,13 +54,13 @@ extension Engine {
   /// Admits a candidate that wants the name of another member, because that member has not answered a ping.
   mutating func nameHolderSilent(_ id: StreamID) {
     guard let grant = acceptor.nameHolderSilent(id, in: &context) else { return }
-    admit(grant, isFed: feeds([grant.candidate]))
+    admit(grant, isFed: openFeed(for: [grant.candidate]))
     dissemination.announce(in: &context)
   }
 
   private mutating func admit(_ grant: JoinAcceptor.Grant, isFed: Bool) {
     let (id, wanted) = (grant.candidate.stream, grant.candidate.record)
-    guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
+    guard !context.refuseIfForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return }
     for former in grant.candidate.predecessors { bury(former, replacedBy: wanted) }
     let granted = coordination.completed(
       wanted.with(seniority: context.members.table.highestSeniority + 1, supersedes: .some(grant.supersedes)),

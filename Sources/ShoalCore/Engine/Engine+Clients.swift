@@ -9,7 +9,7 @@
 extension Engine {
   /// Admits a client, or refuses it with a reason.
   mutating func admitClient(_ id: StreamID, peer: NodeID, versions: WireVersionRange, cluster: ClusterUID?) {
-    if context.refusesForeign(cluster, at: nil, on: id) {
+    if context.refuseIfForeign(cluster, at: nil, on: id) {
       context.counters.clientsRefused += 1
       return
     }

@@ -30,7 +30,7 @@ extension Engine {
     // A list without the admitting member is of another cluster: this process has missed its own admission, and has
     // then joined a restarted seed node.
     guard !self.joiner.isWaitingForList, context.members.find(acceptor) != nil else { return context.drop(id) }
-    guard !context.refusesForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
+    guard !context.refuseIfForeign(joiner.cluster, at: joiner.endpoint, on: id) else { return }
     context.streams[id] = .serving(peer: joiner.id)
     if followsFeed, !dissemination.feed.add(subscriber: id, isDownloading: true, at: context.now) {
       return context.drop(id)

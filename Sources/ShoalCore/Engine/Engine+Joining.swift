@@ -141,7 +141,7 @@ extension Engine {
     if refusal == .invalidRecord, let name = fields.election {
       return stop(because: seed, electsBy: name.isEmpty ? nil : name)
     }
-    if let theirs = fields.cluster, let ours = context.cluster.uid, context.reportsForeign(theirs, at: seed.endpoint) {
+    if let theirs = fields.cluster, let ours = context.cluster.uid, context.reportIfForeign(theirs, at: seed.endpoint) {
       report(.otherCluster(theirs: theirs, ours: ours, isClient: false), of: seed)
       seeds.isForeign(seed.endpoint, of: theirs)
       context.drop(id)

@@ -18,7 +18,7 @@ extension Engine {
         return false
       }
     } else if let index = context.members.find(received.claim.id) {
-      if isStale(received, at: index) {
+      if checkStale(received, at: index) {
         context.counters.updatesStale += 1
         guard received.kind == .alive, !context.members.status(index).isLiving else { return false }
         guard isBuriedAlone(index) else { return true }
@@ -83,7 +83,7 @@ extension Engine {
   // MARK: Updates that have overtaken others
 
   /// Keeps an update of a broadcast tree for later if what it builds on has not arrived yet. Returns whether it does.
-  mutating func keepsIfEarly(
+  mutating func keepIfEarly(
     _ field: borrowing ReceivedField, about subject: NodeID, base: UInt64?, from origin: UpdateOrigin
   ) -> Bool {
     guard origin.source == .tree || origin.source == .handover, subject != context.members.me.id,
@@ -154,7 +154,7 @@ extension Engine {
       context.counters.rejectedConflictingRecord += 1
       return false
     }
-    guard !rejectsForeign(offered) else { return false }
+    guard !rejectIfForeign(offered) else { return false }
     guard let index = context.members.find(offered.id) else {
       guard !context.members.table.isEvicted(offered.id) else {
         answerEvicted(offered, told: origin.teller)
@@ -178,10 +178,11 @@ extension Engine {
     return false
   }
 
-  /// Whether a record names another cluster. If this member counts that process as living, it declares it dead.
-  private mutating func rejectsForeign(_ offered: MemberRecord) -> Bool {
+  /// Rejects a record that names another cluster, and declares its process dead if it counts as living. Returns whether
+  /// it does.
+  private mutating func rejectIfForeign(_ offered: MemberRecord) -> Bool {
     guard context.cluster.uid != nil,
-      context.reportsForeign(offered.cluster ?? offered.reign?.seats?.cluster, at: offered.endpoint)
+      context.reportIfForeign(offered.cluster ?? offered.reign?.seats?.cluster, at: offered.endpoint)
     else { return false }
     if let index = context.members.find(offered.id), context.members.status(index).isLiving {
       detector.declareDead(index, because: .foreign, in: &context)
@@ -204,7 +205,7 @@ extension Engine {
   }
 
   private mutating func mergeNewcomer(_ offered: MemberRecord, from origin: UpdateOrigin) {
-    guard context.sharesElection(with: offered) else { return }
+    guard context.checkElection(with: offered) else { return }
     guard IncarnationJumpLimit.isAcceptable(from: 0, to: offered.incarnation) else {
       context.counters.rejectedJump += 1
       return
@@ -281,9 +282,9 @@ extension Engine {
     context.members.status(index) == .dead && context.members.evidence(index)?.paths.contains(.alone) == true
   }
 
-  /// Whether an update says only what the member table has already. Also counts records that contradict the stored
-  /// record of their member.
-  private mutating func isStale(_ received: borrowing ReceivedUpdate, at index: SlotIndex) -> Bool {
+  /// Returns whether an update says only what the member table has already, and counts a record that contradicts the
+  /// stored record of its member.
+  private mutating func checkStale(_ received: borrowing ReceivedUpdate, at index: SlotIndex) -> Bool {
     let incarnation = received.claim.incarnation
     let known = context.members.incarnation(index)
     guard IncarnationJumpLimit.isAcceptable(from: known, to: incarnation),

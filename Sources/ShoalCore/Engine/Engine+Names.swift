@@ -34,7 +34,7 @@ extension Engine {
   }
 
   /// Refuses to merge with the cluster of a process that has the state file of a living member. Returns whether it does.
-  mutating func refusesTwin(_ caller: MemberRecord, on id: StreamID) -> Bool {
+  mutating func refuseIfTwin(_ caller: MemberRecord, on id: StreamID) -> Bool {
     guard let index = context.members.table.livingNamesake(of: caller), !context.members.isLiving(caller.id),
       caller.isTwin(of: context.members.record(index)), caller.supersedes != context.members.id(index)
     else { return false }

@@ -205,12 +205,12 @@ extension Engine {
       {
         former = context.members.record(index)
       }
-      let isKept = update.kind != .alive && keepsIfEarly(field, about: claim.id, base: nil, from: origin)
+      let isKept = update.kind != .alive && keepIfEarly(field, about: claim.id, base: nil, from: origin)
       if !isKept { _ = try merge(update, from: origin) }
     case FieldTag.change:
       let change = try MemberRecordDelta(from: field.bytes)
       claim = change.claim
-      if !keepsIfEarly(field, about: claim.id, base: change.base, from: origin) { try merge(change, from: origin) }
+      if !keepIfEarly(field, about: claim.id, base: change.base, from: origin) { try merge(change, from: origin) }
     case FieldTag.cut where origin.source == .tree:
       return detector.cutReported(try RegionReachabilityReport(from: field.bytes), in: &context)
     case FieldTag.feed where origin.source == .tree: return invited(by: origin.teller)

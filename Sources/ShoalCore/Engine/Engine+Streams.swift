@@ -176,7 +176,7 @@ extension Engine {
     case (.refused(let refusal), .repairing):
       let cluster = try FrameFields(from: reader).cluster
       let endpoint = seeds.dialEnded(id, hasAnswered: true)
-      if context.reportsForeign(cluster, at: endpoint) {
+      if context.reportIfForeign(cluster, at: endpoint) {
         if let endpoint { seeds.watch.note(cluster, at: endpoint) }
       } else if refusal == .nameTaken {
         context.report(ForeignClusterContact(endpoint: endpoint, cluster: nil, time: context.now))
@@ -200,8 +200,8 @@ extension Engine {
     case (.page(let next), .pulling(let peer)): try takePage(&reader, next: next, on: id, from: peer)
     case (.repair, .accepted(let peer)):
       let fields = try FrameFields(from: reader)
-      guard !context.refusesForeign(fields.cluster, at: fields.endpoint, on: id) else { return }
-      if case .alive(let caller)? = try reader.nextUpdate(), caller.id == peer, refusesTwin(caller, on: id) { return }
+      guard !context.refuseIfForeign(fields.cluster, at: fields.endpoint, on: id) else { return }
+      if case .alive(let caller)? = try reader.nextUpdate(), caller.id == peer, refuseIfTwin(caller, on: id) { return }
       antiEntropy.serveRepair(id, peer: peer, in: &context)
     case (.digest(let digest), .accepted(let peer)):
       let fine = reader.isAtEnd ? nil : try BucketDigest(from: &reader)

@@ -112,7 +112,7 @@ package struct Engine: ~Copyable {
   mutating func end(_ outbox: inout Outbox) {
     mergeEarlyUpdates()
     let hasVoteChanged = condition.noteBlankVote(hasBlankVote)
-    if condition.isCalledBack(in: context) || hasVoteChanged { watchCondition() }
+    if condition.takeCallBack(in: context) || hasVoteChanged { watchCondition() }
     followChanges()
     if context.hasQuorum, detector.suspicions.count > 0 || coordination.passesOverAny { passOverPaused() }
     coordination.settle(in: &context)
@@ -194,7 +194,7 @@ package struct Engine: ~Copyable {
       case .treeForward: dissemination.forwardExpired(UInt32(truncatingIfNeeded: timer.key), in: &context)
       case .coordination:
         coordination.coordinationDue(in: &context)
-        if coordination.hasGrantJustExpired(in: &context) { probeCandidate() }
+        if coordination.watchGrantExpiry(in: &context) { probeCandidate() }
       case .standIn: detector.standIn(for: SlotIndex(Int32(truncatingIfNeeded: timer.key)), in: &context)
       case .check: acceptor.checkDue(StreamID(timer.key), in: &context)
       case .checkRound: acceptor.beginRoundOfChecks(in: &context)

@@ -48,7 +48,7 @@ struct LikelyHelpers {
     chooseServers { !hasRegions || $0 == region }
     if candidates.isEmpty, probe.region != nil { chooseServers { _ in true } }
     guard let server = draw(in: &context, where: { probe.mayAsk($0) }) else { return nil }
-    return mayAsk(server, in: context) ? server : nil
+    return takeRequest(to: server, in: context) ? server : nil
   }
 
   /// Draws a server of another region, if this member's region has none.
@@ -57,7 +57,7 @@ struct LikelyHelpers {
     guard !servers.contains(where: { $0.region == context.myRegion }) else { return nil }
     chooseServers { _ in true }
     guard let server = draw(in: &context, where: { _ in true }) else { return nil }
-    return mayAsk(server, in: context) ? server : nil
+    return takeRequest(to: server, in: context) ? server : nil
   }
 
   private mutating func chooseServers(inRegions isWanted: (UInt32) -> Bool) {
@@ -65,7 +65,7 @@ struct LikelyHelpers {
     for server in servers where isWanted(server.region) { candidates.append(server.id) }
   }
 
-  private mutating func mayAsk(_ server: SlotIndex, in context: borrowing EngineContext) -> Bool {
+  private mutating func takeRequest(to server: SlotIndex, in context: borrowing EngineContext) -> Bool {
     let id = context.members.id(server)
     return proven.contains { $0.id == id } || serverRequests.take(at: context.now)
   }

@@ -25,7 +25,7 @@ struct DialQueue {
   }
 
   /// Makes the address that was inserted last wait, unless it belongs to the first batch. Returns whether it waits.
-  mutating func postpones(_ seed: DialledSeed, now: Instant) -> Bool {
+  mutating func postponeIfLate(_ seed: DialledSeed, now: Instant) -> Bool {
     guard known.count > Self.batch else { return false }
     waiting.append(seed)
     due = due ?? now + Self.firstWait

@@ -107,7 +107,7 @@ struct JoinAcceptor {
   /// Returns whether the cohort that is due waits for more candidates, and then sets its timer again. It waits while it
   /// has grown by a sixteenth since the last look, or as many are being checked. Every member pays for each cohort, so a
   /// mass join should need few of them.
-  mutating func keepsGathering(in context: inout EngineContext) -> Bool {
+  mutating func prolongGathering(in context: inout EngineContext) -> Bool {
     let (size, last) = (checked.count, growth ?? (since: context.now, size: 0))
     let arrivals = size - last.size + max(0, candidates.count - size)
     guard context.uses(.batchedAnnouncements), candidates.count >= RecentJoiners.burst,

@@ -70,8 +70,8 @@ extension JoinCandidate {
       context.refuse(id, .invalidRecord)
       return nil
     }
-    guard !context.refusesForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return nil }
-    guard context.sharesElection(with: wanted) else {
+    guard !context.refuseIfForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return nil }
+    guard context.checkElection(with: wanted) else {
       // Earlier releases know this reason, and skip the field.
       context.refuse(id, .invalidRecord) { [name = context.settings.election ?? ""] bytes in
         bytes.writeField(FieldTag.election) { $0.writeString(name) }

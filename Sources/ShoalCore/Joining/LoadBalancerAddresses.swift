@@ -17,7 +17,7 @@ struct LoadBalancerAddresses {
   func contains(_ endpoint: Endpoint) -> Bool { attempts[endpoint] != nil }
 
   /// Counts an attempt that has found no other founder, and returns whether to make another one.
-  mutating func wantsAnotherAttempt(at endpoint: Endpoint, isSlow: Bool) -> Bool {
+  mutating func countAttempt(at endpoint: Endpoint, isSlow: Bool) -> Bool {
     guard !endpoint.isLoopback else { return false }
     if !contains(endpoint), attempts.count >= DialQueue.batch { attempts.removeAll() }
     let count = min(Self.attemptLimit, attempts[endpoint, default: 0] + (isSlow ? Self.slowWeight : 1))

@@ -130,10 +130,10 @@ extension SeedSearch {
     _ endpoint: Endpoint, seed: @autoclosure () -> String, in context: inout EngineContext
   ) {
     guard endpoint != context.members.me.endpoint else { return findsItself() }
-    guard finds(endpoint) else { return }
+    guard noteSeed(endpoint) else { return }
     guard context.phase != .admitted else { return watch.look(for: endpoint, in: &context) }
     let (seed, wasEmpty) = (DialledSeed(address: seed(), endpoint: endpoint), queue.isEmpty)
-    if !queue.postpones(seed, now: context.now) { dial(seed, in: &context) }
+    if !queue.postponeIfLate(seed, now: context.now) { dial(seed, in: &context) }
     if wasEmpty, let due = queue.due { context.timers.set(.seeds, at: due) }
   }
 
@@ -271,7 +271,7 @@ extension SeedSearch {
 
   /// Dials an address again that has led to this process, or takes it for this process's own after enough attempts.
   private mutating func dialAgain(_ seed: DialledSeed, isSlow: Bool = false, in context: inout EngineContext) {
-    if context.phase == .joining, balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: isSlow) {
+    if context.phase == .joining, balancers.countAttempt(at: seed.endpoint, isSlow: isSlow) {
       dial(seed, in: &context)
     } else {
       findsItself(at: seed.endpoint)
@@ -301,7 +301,7 @@ extension SeedSearch {
     if defers, balancers.contains(seed.endpoint) || endpoint.map({ $0 != seed.endpoint }) == true,
       !seed.endpoint.isLoopback
     {
-      guard balancers.wantsAnotherAttempt(at: seed.endpoint, isSlow: false) else {
+      guard balancers.countAttempt(at: seed.endpoint, isSlow: false) else {
         return asksUs(seed.endpoint, defers: true)
       }
       dial(seed, in: &context)

@@ -128,7 +128,7 @@ struct SeedSearch {
   }
 
   /// Notes an address of a seed. False when this round of the search has the address already, or has reached its limit.
-  mutating func finds(_ endpoint: Endpoint) -> Bool {
+  mutating func noteSeed(_ endpoint: Endpoint) -> Bool {
     guard queue.insert(endpoint) else { return false }
     found.append(endpoint)
     return true

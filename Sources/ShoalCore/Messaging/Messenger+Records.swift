@@ -232,7 +232,7 @@ extension Messenger {
         session.receiving[lane].owesAcknowledgement
           || (!onlyIfOwed && session.receiving[lane].wantsUpdate(share: share))
       else { continue }
-      let mayGrow = !session.receiving[lane].isAssembling || assembly.admits(slot, lane)
+      let mayGrow = !session.receiving[lane].isAssembling || assembly.reserveMemory(slot, lane)
       let window = mayGrow ? session.receiving[lane].window(share: share) : 0
       outbox.bytes.write(MessageConnectionRecord.acknowledgement.tag(lane: lane))
       outbox.bytes.writeVarint(session.receiving[lane].expected)

@@ -380,8 +380,9 @@ struct ReassemblyMemoryBudget {
     if isHoldingBack, used <= softLimit || holder == nil { hasRoomAgain = true }
   }
 
-  /// Whether there is memory to receive more of a lane's incomplete message.
-  mutating func admits(_ slot: Int, _ lane: MessageLane) -> Bool {
+  /// Returns whether there is memory to receive more of a lane's incomplete message. When memory is short, the first
+  /// lane that asks gets the rest.
+  mutating func reserveMemory(_ slot: Int, _ lane: MessageLane) -> Bool {
     guard used > softLimit else { return true }
     guard let holder else {
       self.holder = (slot, lane)

@@ -34,7 +34,7 @@ extension MetadataExchange {
 
   private mutating func start(_ pull: MetadataPull, in context: inout EngineContext) {
     var pull = pull
-    guard hasRoom(for: pull, in: &context) else {
+    guard makeRoom(for: pull, in: &context) else {
       context.counters.metadataOverLimit += 1
       pull.due = context.now + MetadataPull.roomWait
       want(pull, in: &context)
@@ -54,9 +54,9 @@ extension MetadataExchange {
     context.counters.metadataPullsStarted += 1
   }
 
-  /// Whether there is room for a new version of metadata. Forgets the metadata of dead members first if necessary. The
-  /// replaced version makes room as well.
-  private mutating func hasRoom(for pull: MetadataPull, in context: inout EngineContext) -> Bool {
+  /// Makes room for a new version of metadata, by forgetting that of dead members if necessary. The replaced version
+  /// makes room as well. Returns whether the room is enough.
+  private mutating func makeRoom(for pull: MetadataPull, in context: inout EngineContext) -> Bool {
     let needed = Int(pull.stamp.length) - store.byteCount(of: pull.owner) + pulls.expectedBytes
     let limit = context.settings.metadataByteLimit + store.byteCount(of: context.members.me.id) - needed
     guard store.byteCount > limit, context.now >= pulls.nextSweep else { return store.byteCount <= limit }

@@ -14,9 +14,9 @@ struct ChannelBarriers {
   /// For each member: when the latest marker was sent to it, and when the latest one was sent that it has answered.
   private var members: [NodeID: (sent: Duration?, answered: Duration)] = [:]
 
-  /// Whether a member has handled all messages that were sent to it up to a time. If that is not known yet, a marker
+  /// Returns whether a member has handled all messages that were sent to it up to a time. If that is not known yet, a marker
   /// is sent.
-  mutating func hasHandled(_ member: NodeID, allSentBy time: Duration, in node: inout ComponentContext) -> Bool {
+  mutating func checkHandled(_ member: NodeID, allSentBy time: Duration, in node: inout ComponentContext) -> Bool {
     let known = members[member] ?? (nil, .zero)
     if known.answered > time { return true }
     guard known.sent.map({ node.now >= $0 + Self.interval }) ?? true else { return false }

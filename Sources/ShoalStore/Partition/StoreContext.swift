@@ -93,9 +93,10 @@ struct StoreContext {
 
   mutating func sendGathered() { gathered.send(in: &node) }
 
-  /// Whether a member has handled all messages that were sent to it up to a time, so that they may be repeated.
-  mutating func hasHandled(_ member: NodeID, allSentBy time: Duration) -> Bool {
-    barriers.hasHandled(member, allSentBy: time, in: &node)
+  /// Returns whether a member has handled all messages that were sent to it up to a time, so that they may be repeated.
+  /// Asks the member if that is not known.
+  mutating func checkHandled(_ member: NodeID, allSentBy time: Duration) -> Bool {
+    barriers.checkHandled(member, allSentBy: time, in: &node)
   }
 
   /// Runs `body` with the parts of this context that calls need.
@@ -103,10 +104,10 @@ struct StoreContext {
     body(&barriers, &node)
   }
 
-  /// Whether another message with missing entries may be sent to a member; see `CatchUpWindow`.
-  mutating func hasRoomForPart(to member: NodeID, isForHolder: Bool) -> Bool {
+  /// Gives up the parts that a member has ignored, and returns whether `CatchUpWindow` has room for another one.
+  mutating func makeRoomForPart(to member: NodeID, isForHolder: Bool) -> Bool {
     while let part = parts.blockingPart(to: member, isForHolder: isForHolder) {
-      guard now > part.sentAt + FollowerProgress.lease, hasHandled(member, allSentBy: part.sentAt) else { return false }
+      guard now > part.sentAt + FollowerProgress.lease, checkHandled(member, allSentBy: part.sentAt) else { return false }
       parts.end(part.partition, at: member)
     }
     return true

@@ -92,7 +92,7 @@ struct StoreCaller {
         end(number, call.lastOutcome)
       } else if context.now >= call.againAt || call.asked != nil && call.asked != Self.owner(of: call, in: map) {
         if let owner = call.asked, let askedAt = call.askedAt, owner != nodeID, owner == Self.owner(of: call, in: map),
-          !barriers.hasHandled(owner, allSentBy: askedAt, in: &context)
+          !barriers.checkHandled(owner, allSentBy: askedAt, in: &context)
         {
           note(min(Self.echoPause, call.deadline - context.now), in: context)
         } else if let call = ask(number, with: map, in: &context) {

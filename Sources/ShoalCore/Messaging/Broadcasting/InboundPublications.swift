@@ -61,8 +61,9 @@ struct InboundPublications {
     return topics.subtracting(exchange(&subscribed, with: topics)).union(gained.intersection(topics))
   }
 
-  /// Whether a causal topic has a subscriber. The first publication that matches a filter starts the topic's order.
-  private mutating func followsCausal(_ topic: Topic) -> Bool {
+  /// Starts the order of a causal topic at its first publication that matches a filter. Returns whether the topic has a
+  /// subscriber.
+  private mutating func followCausal(_ topic: Topic) -> Bool {
     if causal[topic] != nil { return true }
     guard subscribed.contains(where: { $0.matches(topic) }) else { return false }
     if filteredCausal.count >= BroadcastSettings.filteredCausalLimit,
@@ -198,7 +199,7 @@ struct InboundPublications {
         continue
       }
       // Without a subscriber here, the publication is dropped.
-      guard followsCausal(topic) else { continue }
+      guard followCausal(topic) else { continue }
       waitingCost += ReorderBuffer.cost(of: next.publication)
       causal[topic]?.add(next)
     }

@@ -89,7 +89,7 @@ struct DiskComparison {
     let next = witnesses.filter { id in
       guard states[id] == nil else { return false }
       return asked[id].map {
-        now >= $0.last + PartitionOwner.openInterval && context.hasHandled(id, allSentBy: $0.last)
+        now >= $0.last + PartitionOwner.openInterval && context.checkHandled(id, allSentBy: $0.last)
       } ?? true
     }
     for id in next { asked[id] = (asked[id]?.first ?? now, now) }

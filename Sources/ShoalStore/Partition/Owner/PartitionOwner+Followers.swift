@@ -16,12 +16,12 @@ extension PartitionOwner {
     let known = comparison.map { $0.isOfDisks ? [:] : $0.states } ?? [:]
     for place in followers.indices where known[followers[place].id] == nil {
       let id = followers[place].id
-      if let since = followers[place].silentSince(at: now), context.hasHandled(id, allSentBy: since) {
+      if let since = followers[place].silentSince(at: now), context.checkHandled(id, allSentBy: since) {
         followers[place].interrupt()
       }
       guard followers[place].session == nil else { continue }
       if let asked = followers[place].askedAt {
-        guard now >= asked + Self.openInterval, context.hasHandled(id, allSentBy: asked) else { continue }
+        guard now >= asked + Self.openInterval, context.checkHandled(id, allSentBy: asked) else { continue }
       }
       followers[place].ask(at: now)
       due.append(id)
@@ -117,7 +117,7 @@ extension PartitionOwner {
       let (id, isHolder) = (followers[place].id, followers[place].isHolder)
       context.parts.end(partition, at: id)
       guard !followers[place].isWhole,
-        !followers[place].lacksEntries || context.hasRoomForPart(to: id, isForHolder: isHolder),
+        !followers[place].lacksEntries || context.makeRoomForPart(to: id, isForHolder: isHolder),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)
       else { continue }
       let size = patch.entries.reduce(0) { $0 + $1.key.count + ($1.entry?.value?.count ?? 0) }
