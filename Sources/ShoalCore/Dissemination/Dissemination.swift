@@ -7,6 +7,12 @@
 /// many records at once ──▶ a `MemberRecordFeedTree` over TCP
 /// came by tree ──▶ passed on to this member's part     came otherwise ──▶ piggybacked on pings and acks
 /// ```
+///
+/// Between two inputs of an admitted member these invariants hold, and the simulator checks them:
+///
+/// - A batch with updates has a timer, so it is sent. The acknowledgements of handovers wait only for a batch that is due.
+/// - Each unacknowledged send of a tree has a timer, so it is repeated or given up.
+/// - The bytes of a tree's updates are kept exactly as long as a send of them is unacknowledged.
 struct Dissemination {
   var tree = TreeTable()
   /// Membership updates that wait until this member starts its next broadcast tree.
@@ -46,6 +52,17 @@ struct Dissemination {
     feed = MemberRecordFeedTree()
     early = EarlyUpdates()
     catchUps = []
+  }
+
+  /// The invariant that the dissemination breaks; nil if all hold.
+  func brokenInvariant(in context: borrowing EngineContext) -> String? {
+    let isBatchDue = batchDue != nil && !context.timers.keys(of: .news).isEmpty
+    if !news.isEmpty, !isBatchDue { return "a batch of updates has no timer" }
+    if !handovers.isEmpty, !isBatchDue { return "the acknowledgement of a handover waits for no batch" }
+    let timed = context.timers.keys(of: .treeForward).compactMap { tree[UInt32(truncatingIfNeeded: $0)] }
+    if timed.count != tree.count { return "an unacknowledged send of a broadcast tree has no timer" }
+    let usedBuffers = Set(timed.map(\.parcel))
+    return usedBuffers.count == tree.parcels.count ? nil : "its buffers of updates are not those of its sends"
   }
 
   /// Passes a change of the member list on to other members, if needed. Changes that came by a broadcast tree spread

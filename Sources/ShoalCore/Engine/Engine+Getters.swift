@@ -299,6 +299,16 @@ extension Engine {
     return coordination.role.brokenInvariant(claim: context.members.me.reign, hasQuorum: context.hasQuorum)
   }
 
+  /// The invariant of `FailureDetector` that this member breaks; nil if all hold.
+  package var brokenDetectionInvariant: String? {
+    context.phase == .admitted ? detector.brokenInvariant(in: context) : nil
+  }
+
+  /// The invariant of `Dissemination` that this member breaks; nil if all hold.
+  package var brokenDisseminationInvariant: String? {
+    context.phase == .admitted ? dissemination.brokenInvariant(in: context) : nil
+  }
+
   /// The highest epoch of any coordinator or candidate that this member has ever heard of.
   package var highestEpoch: UInt64 { context.members.highestEpoch }
 

@@ -8,7 +8,11 @@
 ///                           over                               alive
 /// ```
 /// The detector reports accusations and deaths to the context, and learns from the context what other members have
-/// reported.
+/// reported. Between two inputs of an admitted member these invariants hold, and the simulator checks them:
+///
+/// - A suspicion concerns another member that is living.
+/// - Each member with the status `suspect` has a public suspicion here, so it dies even if its accuser crashes.
+/// - Each suspicion and each probe has a timer, so it ends.
 struct FailureDetector {
   var probes = ProbeTable()
   var ring: ProbeRing
@@ -128,6 +132,24 @@ struct FailureDetector {
     unreachableRegions.excuse(span, now: context.now)
     // The timers of the suspicions need no change: when one fires, it is set again if the deadline has moved.
     for subject in suspicions.subjects { suspicions[subject]?.excuse(span, limit: context.settings.toleratedFreeze) }
+  }
+
+  /// The invariant that this detector breaks; nil if all hold.
+  func brokenInvariant(in context: borrowing EngineContext) -> String? {
+    let suspicionTimers = context.timers.keys(of: .suspicion)
+    for subject in suspicions.subjects {
+      guard let index = context.members.find(subject), index != context.members.myIndex,
+        context.members.status(index).isLiving
+      else { return "it suspects a process that is not another living member" }
+      if !suspicionTimers.contains(UInt64(index.raw)) { return "a suspicion has no timer" }
+    }
+    for index in context.members.living where context.members.status(index) == .suspect {
+      guard let suspicion = suspicions[context.members.id(index)], suspicion.isPublic else {
+        return "a suspect has no public suspicion, and may never be declared dead"
+      }
+    }
+    let probeTimers = context.timers.keys(of: .probeStep)
+    return probes.entries.allSatisfy { probeTimers.contains(UInt64($0.sequence)) } ? nil : "a probe has no timer"
   }
 
   func isProbing(sequence: UInt32) -> Bool { probes.position(answering: sequence) != nil }

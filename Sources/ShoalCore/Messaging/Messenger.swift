@@ -20,6 +20,7 @@
 /// - **Clients** are not members and cannot be dialled. A member waits for them, and ends the session when they have
 ///   been gone for `clientTimeout`. A client ends an idle session, while members close only the idle connection.
 /// - **Bounds**: limits apply to the sender's queue, to the bytes that a receiver accepts, and to incomplete messages.
+///   They rest on totals that always equal the sums over all sessions, which the simulator checks.
 ///
 /// - **Getters** read: `nextDeadline`, `counters`, and what is occupied, to compare with the bounds.
 /// - **Perform**: `send`, `consumed`.
@@ -74,6 +75,18 @@ package struct Messenger: ~Copyable {
   /// Number of sessions with peers, whether or not they have a connection at present.
   package var sessionCount: Int { sessions.count - freeSlots.count }
   package var connectionCount: Int { openConnections }
+
+  /// The invariant that this messenger or a `PeerMessageSession` breaks; nil if all hold.
+  package var brokenInvariant: String? {
+    let sessions = sessions.compactMap(\.self)
+    let open = sessions.compactMap(\.connection).count(where: \.isOpen)
+    if open != openConnections { return "it has miscounted its open connections" }
+    for lane in MessageLane.allCases {
+      let cost = sessions.reduce(0) { $0 + $1.sending[lane].cost }
+      if cost != laneCosts[lane] { return "it has miscounted the bytes that wait for its peers" }
+    }
+    return sessions.compactMap(\.brokenInvariant).first
+  }
   package var connectedPeers: [NodeID] {
     sessions.compactMap { session in session.flatMap { $0.connection?.isOpen == true ? $0.peer : nil } }
   }

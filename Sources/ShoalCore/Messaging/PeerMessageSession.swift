@@ -4,6 +4,11 @@
 /// reports that a newer session has begun (a higher `generation`). The next session counts its chunks from 0. A session
 /// uses one connection at a time.
 ///
+/// The simulator checks the invariants of each `SendLane`, and these:
+///
+/// - Chunks are under way only in a session that has had an open connection.
+/// - No connection is kept in reserve beside an open one.
+///
 /// It is a class because it is large, and is read several times for each message. Each read of a struct would copy it.
 /// Only the messenger refers to it.
 final class PeerMessageSession {
@@ -91,6 +96,13 @@ final class PeerMessageSession {
   init(peer: NodeID, generation: UInt64) {
     self.peer = peer
     self.generation = generation
+  }
+
+  /// The invariant that this session breaks; nil if all hold.
+  var brokenInvariant: String? {
+    if isUnacknowledged, !isEstablished { return "a session has sent chunks without a connection" }
+    if let connection, connection.isOpen, standby != nil { return "a session keeps a connection beside its open one" }
+    return MessageLane.allCases.compactMap { sending[$0].brokenInvariant }.first
   }
 
   /// Whether messages or a hello wait for a connection.

@@ -5,6 +5,12 @@
 /// 0 ─────────── acked ──────────── next ────────────────── written ────────────── end
 ///     arrived           on the way         to be sent again          not sent yet
 /// ```
+///
+/// The simulator checks these invariants:
+///
+/// - `acked` ≤ `next` ≤ `written` ≤ `end`.
+/// - The queue has every chunk from `acked` to `end`, without a gap, so the lane can resume on any new connection.
+/// - `cost` is that of the queued messages, and `inFlight` that of the chunks from `acked` to `next`.
 struct SendLane {
   private struct Entry {
     let message: Message
@@ -54,6 +60,22 @@ struct SendLane {
 
   /// Whether the peer has acknowledged chunks from this number on.
   func isAcknowledged(from sequence: UInt64) -> Bool { sequence < acked }
+
+  /// The invariant that this lane breaks; nil if all hold.
+  var brokenInvariant: String? {
+    guard acked <= next, next <= written, written <= end else { return "the positions of a lane are out of order" }
+    let entries = (0..<queue.count).compactMap { queue[$0] }
+    var position = acked
+    var sentCost = 0
+    for entry in entries {
+      guard (entry.first..<entry.end).contains(position) else { return "a lane lacks an unacknowledged chunk" }
+      if position < next { sentCost += entry.cost(from: position, to: min(next, entry.end)) }
+      position = entry.end
+    }
+    if position != end { return "a lane lacks an unacknowledged chunk" }
+    let queuedCost = entries.reduce(0) { $0 + $1.message.cost }
+    return cost == queuedCost && inFlight == sentCost ? nil : "a lane has miscounted its bytes"
+  }
 
   mutating func append(_ message: Message, isPressing: Bool) {
     let entry = Entry(message: message, first: end, isPressing: isPressing)

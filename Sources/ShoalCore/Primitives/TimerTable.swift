@@ -74,6 +74,9 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
   /// All timers, in no particular order.
   var all: [Timer] { heap }
 
+  /// The keys of all timers of one kind. O(timers).
+  func keys(of kind: Kind) -> Set<UInt64> { Set(heap.filter { $0.kind == kind }.map(\.key)) }
+
   /// Keeps only these timers.
   mutating func replace(with kept: [Timer]) {
     (heap, keptCount) = (kept, kept.count)

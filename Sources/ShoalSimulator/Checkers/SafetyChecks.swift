@@ -100,9 +100,12 @@ struct SafetyChecks {
   }
 
   /// Checks the invariants that the state machines of a node state at their types. Takes time in proportion to the
-  /// node's timers, waiting messages and partitions.
+  /// node's members, timers, waiting messages and partitions.
   mutating func checkStatedInvariants(of node: SimulatedNode, now: Instant) {
     let findings: [(Invariant, String?)] = [
+      (.completeness, node.engine.brokenDetectionInvariant),
+      (.convergence, node.engine.brokenDisseminationInvariant),
+      (.messagesArrive, node.core.messenger.brokenInvariant),
       (.storesAgree, node.core.component(PlacementComponent.self)?.brokenInvariant),
     ]
     for case (let invariant, let sentence?) in findings {
