@@ -41,7 +41,7 @@ import Testing
     let names = Mirror(reflecting: CoreConfiguration()).children.filter { $0.label != "features" }.flatMap { group in
       Mirror(reflecting: group.value).children.map { "\(group.label ?? "").\($0.label ?? "")" }
     }
-    #expect(Set(names) == Set(ProtocolSetting.names + others))
+    #expect(Set(names) == Set(SettingChange.names + others))
   }
 
   @Test(

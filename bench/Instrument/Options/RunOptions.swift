@@ -31,8 +31,8 @@ struct RunOptions: ParsableArguments, Sendable {
     name: .customLong("set"),
     help: ArgumentHelp(
       "A setting of MeshConfiguration, as in detection.toleratedFreeze=4s or detection.probeInterval=1s,2s. May be repeated.",
-      valueName: "name=value"), transform: ProtocolSetting.init)
-  var settings: [ProtocolSetting] = []
+      valueName: "name=value"), transform: SettingChange.init)
+  var settings: [SettingChange] = []
 
   @Option(help: "Switch one feature off. May be repeated.")
   var without: [FeatureName] = []

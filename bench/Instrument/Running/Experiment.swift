@@ -51,7 +51,7 @@ package struct Experiment: Sendable {
       patient.name = "Shoal with classic's timeout"
       patient.scenario.options.settings += try [("toleratedFreeze", timeout), ("toleratedPause", max(timeout, pause))]
         .map {
-          try ProtocolSetting("detection.\($0)=\(Int($1 / .milliseconds(1)))ms")
+          try SettingChange("detection.\($0)=\(Int($1 / .milliseconds(1)))ms")
         }
       return patient
     }

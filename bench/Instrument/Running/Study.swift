@@ -177,7 +177,7 @@ struct Study: Sendable {
     let values = Dictionary(grouping: given) { String($0.prefix { $0 != "=" }) }
     let areEqual = scenario.metrics.allSatisfy(comparison.areEqual)
     return values.keys.sorted().filter { $0.hasPrefix("messaging.") || areEqual && values[$0]?.count != 1 }.map {
-      "\($0) does not change \(metric.name) here, because \(ProtocolSetting.reasonForNoEffect(of: $0))."
+      "\($0) does not change \(metric.name) here, because \(SettingChange.reasonForNoEffect(of: $0))."
     }
   }
 

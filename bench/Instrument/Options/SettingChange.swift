@@ -5,7 +5,7 @@ import ShoalCore
 import ShoalInput
 
 /// The value of `--set`: one setting of the protocol under its name in `MeshConfiguration`, as in `gossip.fanout=5`.
-package struct ProtocolSetting: Sendable {
+package struct SettingChange: Sendable {
   private typealias Change = @Sendable (inout CoreConfiguration) -> Void
   private typealias Entry = (name: String, read: @Sendable (String) throws -> Change)
 
