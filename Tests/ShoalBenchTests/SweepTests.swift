@@ -29,7 +29,7 @@ import Testing
     ])
   func refused(line: String) { #expect(throws: (any Error).self) { try sweep(line) } }
 
-  @Test("--set knows every setting of the protocol")
+  @Test("the table of settings, which serves --set, has every setting of the protocol")
   func everySetting() {
     // Two settings have no effect, and the others are not public.
     let others = [
@@ -42,6 +42,25 @@ import Testing
       Mirror(reflecting: group.value).children.map { "\(group.label ?? "").\($0.label ?? "")" }
     }
     #expect(Set(names) == Set(SettingChange.names + others))
+  }
+
+  @Test("a replay gets each setting that an incident has recorded", arguments: ProtocolSetting.all.map(\.name))
+  func replayed(name: String) throws {
+    let setting = try #require(ProtocolSetting.all.first { $0.name == name })
+    var recorded = CoreConfiguration.lan
+    switch setting.storage {
+    case .time(let path): recorded[keyPath: path] += .milliseconds(250)
+    case .optionalTime(let path): recorded[keyPath: path] = .seconds(7)
+    case .number(let path): recorded[keyPath: path] += 1
+    case .flag(let path): recorded[keyPath: path].toggle()
+    case .policy: recorded.coordination.policy = .highestID
+    case .quorum: recorded.coordination.quorum = .expectedSize(5)
+    }
+    var replay = CoreConfiguration.lan
+    for text in ProtocolSetting.replayed(of: recorded) { try SettingChange(text).apply(&replay) }
+    let ofOneMember = ["foundsAloneAfter", "policy", "isEligible", "leavesForGood"]
+    let isLeftOut = name.hasPrefix("messaging.") || ofOneMember.contains { name.hasSuffix(".\($0)") }
+    #expect(replay == (isLeftOut ? .lan : recorded))
   }
 
   @Test(

@@ -41,23 +41,4 @@ public struct CoordinationConfiguration: Sendable, Hashable {
 
   /// Makes the default settings.
   public init() {}
-
-  func validate() throws(ConfigurationError) {
-    try policy.validate()
-    try ConfigurationError.require(
-      settleTime >= .milliseconds(10) && settleTime <= .seconds(60), "coordination.settleTime", settleTime,
-      "10 ms to 1 min")
-    try ConfigurationError.require(
-      (1...100_000).contains(settleLimitFactor), "coordination.settleLimitFactor", settleLimitFactor, "1 to 100000")
-    try quorum.validate()
-    try ConfigurationError.require(
-      role != .server || quorum != .none && isEnabled, "coordination.role", "server",
-      "set together with a quorum, and with coordination enabled")
-    try ConfigurationError.require(
-      leaseTime >= .milliseconds(200) && leaseTime <= .seconds(60), "coordination.leaseTime", leaseTime,
-      "200 ms to 1 min")
-    try ConfigurationError.require(
-      voterTimeout >= .seconds(1) && voterTimeout <= .seconds(86_400), "coordination.voterTimeout", voterTimeout,
-      "1 s to 1 day")
-  }
 }

@@ -53,11 +53,12 @@ public struct CoreConfiguration: Sendable, Hashable {
 
   /// Throws an error for the first invalid setting, with its value and the rule.
   public func validate() throws(ConfigurationError) {
-    try detection.validate()
-    try gossip.validate()
-    try membership.validate()
-    try messaging.validate()
-    try coordination.validate()
+    for setting in ProtocolSetting.all { try setting.validate(self) }
+    if coordination.role == .server {
+      try ConfigurationError.require(
+        coordination.quorum != .none && coordination.isEnabled, "coordination.role", "server",
+        "set together with a quorum, and with coordination enabled")
+    }
     if let wait = membership.foundsAloneAfter {
       try ConfigurationError.require(
         !membership.joinsOnly && coordination.role != .worker, "membership.foundsAloneAfter", wait,
@@ -123,33 +124,6 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
 
   /// Makes the default settings.
   public init() {}
-
-  func validate() throws(ConfigurationError) {
-    try ConfigurationError.require(
-      probeInterval >= .milliseconds(10) && probeInterval <= .seconds(3_600), "detection.probeInterval", probeInterval,
-      "10 ms to 1 h")
-    try ConfigurationError.require(
-      probeTimeout > .zero && probeTimeout < probeInterval, "detection.probeTimeout", probeTimeout,
-      "above zero and below probeInterval (\(probeInterval))")
-    try ConfigurationError.require(
-      (0...16).contains(indirectProbeCount), "detection.indirectProbeCount", indirectProbeCount, "0 to 16")
-    try ConfigurationError.require(
-      toleratedFreeze >= .milliseconds(100) && toleratedFreeze <= .seconds(60), "detection.toleratedFreeze",
-      toleratedFreeze, "100 ms to 1 min")
-    try ConfigurationError.require(
-      toleratedPause >= toleratedFreeze && toleratedPause <= .seconds(600), "detection.toleratedPause", toleratedPause,
-      "not below toleratedFreeze (\(toleratedFreeze)) and at most 10 min")
-    try ConfigurationError.require(
-      returnProof >= .zero && returnProof <= .seconds(300), "detection.returnProof", returnProof, "0 to 5 min")
-    try ConfigurationError.require(
-      isolationPatience >= .seconds(1) && isolationPatience <= .seconds(3_600), "detection.isolationPatience",
-      isolationPatience, "1 s to 1 h")
-    try ConfigurationError.require(
-      crossRegionTimeout >= .milliseconds(100) && crossRegionTimeout <= .seconds(3_600),
-      "detection.crossRegionTimeout", crossRegionTimeout, "100 ms to 1 h")
-    try ConfigurationError.require(
-      (0...32).contains(localHealthLimit), "detection.localHealthLimit", localHealthLimit, "0 to 32")
-  }
 }
 
 /// Settings for gossip, which spreads updates about members.
@@ -170,16 +144,6 @@ public struct GossipConfiguration: Sendable, Hashable {
 
   /// Makes the default settings.
   public init() {}
-
-  func validate() throws(ConfigurationError) {
-    try ConfigurationError.require(
-      interval >= .milliseconds(10) && interval <= .seconds(3_600), "gossip.interval", interval, "10 ms to 1 h")
-    try ConfigurationError.require((0...16).contains(fanout), "gossip.fanout", fanout, "0 to 16")
-    try ConfigurationError.require(
-      (1...100).contains(retransmitMultiplier), "gossip.retransmitMultiplier", retransmitMultiplier, "1 to 100")
-    try ConfigurationError.require(
-      (1_100...4_000).contains(datagramBytes), "gossip.datagramBytes", datagramBytes, "1,100 to 4,000")
-  }
 }
 
 /// Settings for joining, anti-entropy (repair of views that differ), and tombstones of dead members.
@@ -225,37 +189,4 @@ public struct MembershipConfiguration: Sendable, Hashable {
 
   /// Makes the default settings.
   public init() {}
-
-  func validate() throws(ConfigurationError) {
-    try ConfigurationError.require(
-      joinTimeout >= .milliseconds(100) && joinTimeout <= .seconds(3_600), "membership.joinTimeout", joinTimeout,
-      "100 ms to 1 h")
-    try ConfigurationError.require(
-      joinRetryInterval >= .milliseconds(10), "membership.joinRetryInterval", joinRetryInterval, "at least 10 ms")
-    try ConfigurationError.require(
-      joinRetryLimit >= joinRetryInterval && joinRetryLimit <= .seconds(86_400), "membership.joinRetryLimit",
-      joinRetryLimit, "not below joinRetryInterval (\(joinRetryInterval)), and at most a day")
-    if let foundsAloneAfter {
-      try ConfigurationError.require(
-        foundsAloneAfter >= .seconds(1) && foundsAloneAfter <= .seconds(86_400), "membership.foundsAloneAfter",
-        foundsAloneAfter, "1 s to 1 day, or nil")
-    }
-    try ConfigurationError.require(
-      foundingPatience >= .zero && foundingPatience <= .seconds(86_400), "membership.foundingPatience",
-      foundingPatience, "0 to 1 day")
-    try ConfigurationError.require(
-      repairQuietTime >= .zero, "membership.repairQuietTime", repairQuietTime, "not negative")
-    try ConfigurationError.require(
-      repairPatience >= repairQuietTime, "membership.repairPatience", repairPatience,
-      "not below repairQuietTime (\(repairQuietTime))")
-    try ConfigurationError.require(
-      tombstoneLifetime >= .seconds(1), "membership.tombstoneLifetime", tombstoneLifetime, "at least 1 s")
-    try ConfigurationError.require(
-      (16...1_048_576).contains(tombstoneLimit), "membership.tombstoneLimit", tombstoneLimit, "16 to 1,048,576")
-    try ConfigurationError.require(
-      (2...1_048_576).contains(memberLimit), "membership.memberLimit", memberLimit, "2 to 1,048,576")
-    try ConfigurationError.require(
-      (65_536...4_294_967_296).contains(metadataByteLimit), "membership.metadataByteLimit", metadataByteLimit,
-      "65,536 to 4,294,967,296")
-  }
 }

@@ -76,62 +76,8 @@ public struct MessagingConfiguration: Sendable, Hashable {
   public init() {}
 
   package func validate() throws(ConfigurationError) {
-    try ConfigurationError.require(
-      (Self.lowestMessageLimit...Self.highestMessageLimit).contains(messageLimit), "messaging.messageLimit",
-      messageLimit,
-      "1 KiB to 256 MiB")
-    try ConfigurationError.require(
-      (65_536...1 << 30).contains(outboxLimit), "messaging.outboxLimit", outboxLimit, "64 KiB to 1 GiB")
-    try ConfigurationError.require(
-      outboxLimitInAll >= outboxLimit, "messaging.outboxLimitInAll", outboxLimitInAll,
-      "not below outboxLimit (\(outboxLimit))")
-    try ConfigurationError.require(
-      (65_536...256 << 20).contains(receiveLimit), "messaging.receiveLimit", receiveLimit, "64 KiB to 256 MiB")
-    try ConfigurationError.require(
-      receiveLimitInAll >= receiveLimit, "messaging.receiveLimitInAll", receiveLimitInAll,
-      "not below receiveLimit (\(receiveLimit))")
-    try ConfigurationError.require(
-      assemblyLimit >= 2 * messageLimit, "messaging.assemblyLimit", assemblyLimit,
-      "at least twice messageLimit (\(messageLimit))")
-    try ConfigurationError.require(
-      (2...256).contains(broadcastFanOut), "messaging.broadcastFanOut", broadcastFanOut, "2 to 256")
-    try ConfigurationError.require(
-      relayPatience >= .milliseconds(100) && relayPatience <= .seconds(60), "messaging.relayPatience", relayPatience,
-      "100 ms to 1 min")
-    try ConfigurationError.require(
-      (65_536...1 << 30).contains(reorderLimit), "messaging.reorderLimit", reorderLimit, "64 KiB to 1 GiB")
-    try ConfigurationError.require(
-      (65_536...1 << 30).contains(orderLimit), "messaging.orderLimit", orderLimit, "64 KiB to 1 GiB")
-    try ConfigurationError.require(
-      (65_536...1 << 30).contains(latestLimit), "messaging.latestLimit", latestLimit, "64 KiB to 1 GiB")
-    try ConfigurationError.require(
-      idleTimeout >= .seconds(1) && idleTimeout <= .seconds(86_400), "messaging.idleTimeout", idleTimeout,
-      "1 s to 1 day")
-    for (interval, name) in [
-      (keepAliveInterval, "keepAliveInterval"), (keepAliveBusyInterval, "keepAliveBusyInterval"),
-    ] {
-      try ConfigurationError.require(
-        interval >= .milliseconds(100) && interval <= .seconds(3_600), "messaging.\(name)", interval, "100 ms to 1 h")
-    }
-    try ConfigurationError.require(
-      keepAliveTimeout >= .milliseconds(100) && keepAliveTimeout <= .seconds(600), "messaging.keepAliveTimeout",
-      keepAliveTimeout, "100 ms to 10 min")
-    try ConfigurationError.require(
-      silenceTimeout >= .milliseconds(10) && silenceTimeout <= .seconds(60), "messaging.silenceTimeout", silenceTimeout,
-      "10 ms to 1 min")
-    try ConfigurationError.require(
-      acknowledgementDelay >= .zero && acknowledgementDelay <= .seconds(1), "messaging.acknowledgementDelay",
-      acknowledgementDelay, "0 to 1 s")
-    try ConfigurationError.require(
-      redialInterval >= .milliseconds(1) && redialInterval <= .seconds(60), "messaging.redialInterval", redialInterval,
-      "1 ms to 1 min")
-    try ConfigurationError.require(
-      redialLimit >= redialInterval && redialLimit <= .seconds(600), "messaging.redialLimit", redialLimit,
-      "not below redialInterval (\(redialInterval)) and at most 10 min")
-    try ConfigurationError.require(
-      (0...16_384).contains(clientLimit), "messaging.clientLimit", clientLimit, "0 to 16,384")
-    try ConfigurationError.require(
-      clientTimeout >= .milliseconds(100) && clientTimeout <= .seconds(3_600), "messaging.clientTimeout", clientTimeout,
-      "100 ms to 1 h")
+    var configuration = CoreConfiguration()
+    configuration.messaging = self
+    try configuration.validate()
   }
 }

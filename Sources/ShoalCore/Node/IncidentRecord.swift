@@ -78,38 +78,12 @@ package struct IncidentRecord: Codable, Sendable, Hashable {
     self.processes = processes
     var ruling = configuration
     ruling.coordination.quorum = engine.quorum
-    settings = zip(Self.settings(of: ruling), Self.settings(of: .lan)).filter(!=).map(\.0)
+    settings = ProtocolSetting.replayed(of: ruling)
     if case .voters(let names) = engine.quorum { voters = names.sorted() }
     if Set(living.map(\.region)).count > 1 { notReplayed.append("the regions") }
     if !(configuration.detection.suspicionPolicy is LifeguardPolicy) { notReplayed.append("the suspicion policy") }
     if engine.policy != .oldest { notReplayed.append("the election policy \(engine.policy.name)") }
     if configuration.features != .all { notReplayed.append("the features that are switched off") }
-  }
-
-  private static func settings(of configuration: CoreConfiguration) -> [String] {
-    let (detection, coordination) = (configuration.detection, configuration.coordination)
-    let (gossip, membership) = (configuration.gossip, configuration.membership)
-    let times: [(String, Duration)] = [
-      ("detection.probeInterval", detection.probeInterval), ("detection.probeTimeout", detection.probeTimeout),
-      ("detection.toleratedFreeze", detection.toleratedFreeze), ("detection.toleratedPause", detection.toleratedPause),
-      ("detection.returnProof", detection.returnProof), ("detection.isolationPatience", detection.isolationPatience),
-      ("detection.crossRegionTimeout", detection.crossRegionTimeout), ("gossip.interval", gossip.interval),
-      ("membership.joinTimeout", membership.joinTimeout),
-      ("membership.joinRetryInterval", membership.joinRetryInterval),
-      ("membership.repairQuietTime", membership.repairQuietTime),
-      ("membership.repairPatience", membership.repairPatience),
-      ("membership.tombstoneLifetime", membership.tombstoneLifetime),
-      ("coordination.settleTime", coordination.settleTime),
-      ("coordination.leaseTime", coordination.leaseTime), ("coordination.voterTimeout", coordination.voterTimeout),
-    ]
-    let counts: [(String, Int)] = [
-      ("detection.indirectProbeCount", detection.indirectProbeCount),
-      ("detection.localHealthLimit", detection.localHealthLimit), ("gossip.fanout", gossip.fanout),
-      ("gossip.retransmitMultiplier", gossip.retransmitMultiplier), ("gossip.datagramBytes", gossip.datagramBytes),
-    ]
-    let quorum = if case .expectedSize(let size) = coordination.quorum { "expectedSize:\(size)" } else { "none" }
-    return times.map { "\($0)=\($1 / .seconds(1))s" } + counts.map { "\($0)=\($1)" }
-      + ["coordination.quorum=\(quorum)", "coordination.isEnabled=\(coordination.isEnabled)"]
   }
 }
 
