@@ -29,9 +29,14 @@ struct Source {
       })
   }
 
+  /// Types that the file extends.
+  var extended: Set<Substring> {
+    Set(code.filter { $0.hasPrefix("extension ") }.compactMap { Self.words(of: $0).dropFirst().first })
+  }
+
   var used: Set<Substring> { Set(code.flatMap(Self.words).filter { $0.first?.isUppercase == true }) }
 
-  private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+  static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appendingPathComponent("../..").standardizedFileURL
 
   static func all(in folder: String) throws -> [Source] {

@@ -99,8 +99,9 @@ extension Coordination {
       voterChanges: votes.list?.change, isOutnumbered: context.cluster.isOutnumbered)
   }
 
-  /// Finds the member that should coordinate: the first living candidate in the policy's order. Compares only new
-  /// candidates with the present choice, or all members when that choice is gone.
+  /// Finds the member that should coordinate: the first living candidate in the policy's order. The result is that
+  /// of `CoordinatorPolicy.coordinator(among:)`, but this compares only new candidates with the present choice, or all
+  /// members when that choice is gone.
   private mutating func nameCoordinator(in context: inout EngineContext) {
     var named = favourite.flatMap { stillMayCoordinate($0, in: context) ? $0 : nil }
     if named == nil || context.members.table.coordination.isCrowd {
