@@ -26,7 +26,7 @@ extension MeshActorSystem {
   private static let handoverName = "shoal.actors handover"
   /// Time to wait for the answer of a former owner. The next call asks again.
   private static let askTime = Duration.seconds(2)
-  /// Time that the calls at a former owner get if it cannot be asked, because it runs Shoal 0.3.
+  /// Time that the calls at a former owner get if it cannot be asked, because it is stopping or runs no actors.
   private static let blindTime = Duration.milliseconds(100)
 
   /// Records who has lost partitions, and stops the actors whose keys have moved away.

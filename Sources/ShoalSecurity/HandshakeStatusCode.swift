@@ -14,14 +14,13 @@ enum HandshakeStatusCode {
   static let noIdentity: UInt8 = 6
 
   /// The reason that the side that dialled reports, when the other side has refused it with this status.
-  static func failure(_ status: UInt8, hasIdentity: Bool) -> StreamFailure {
+  static func failure(_ status: UInt8) -> StreamFailure {
     switch status {
     case identityRequired:
       .identity(
         "the other member requires identities, and this process has none; start it with --identity and --ca-file, "
           + "or that member with --identities accept")
-    // Releases before 0.4 do not know the handshake with identities.
-    case _ where status == noIdentity || status == noCommonVersion && hasIdentity:
+    case noIdentity:
       .identity(
         "the other member has no identity; while a cluster moves to identities, start with --identities accept")
     case unknownKey: .unknownKey

@@ -335,7 +335,7 @@ package struct SecureStream: ~Copyable {
     let status = inbox[consumed]
     consumed += 1
     guard status == HandshakeStatusCode.accepted else {
-      return fail(HandshakeStatusCode.failure(status, hasIdentity: trust != nil), arrival: &arrival)
+      return fail(HandshakeStatusCode.failure(status), arrival: &arrival)
     }
     phase = trust == nil ? .awaitingSecond : .identifying
     return true

@@ -303,7 +303,7 @@ import Testing
     }
   }
 
-  @Test("an actor starts at once when its former owner cannot be asked, as with Shoal 0.3")
+  @Test("an actor starts at once when its former owner cannot be asked")
   func earlierRelease() async throws {
     try await TestCluster.run(members: 2) { cluster in
       let system = try MeshActorSystem(cluster[0])

@@ -237,7 +237,7 @@ extension StoreScenario {
     case .state: .state
     case .patch: .patch
     case .have: .have
-    case .release, .report, .permit, .question, .vote, .unread: nil
+    case .release, .report, .permit, .unread: nil
     }
   }
 

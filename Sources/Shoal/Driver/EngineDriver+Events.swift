@@ -17,7 +17,6 @@ extension EngineDriver {
       publisher.wakeForDoubts()
     }
     for warning in warnings {
-      if case .firstRelease(let member) = warning { messages.firstRelease.insert(member) }
       if case .copiedState = warning, let path = configuration.stateFile {
         StateFile.markAsCopy(path, on: runtime.disk)
       }

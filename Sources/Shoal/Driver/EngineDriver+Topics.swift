@@ -3,17 +3,9 @@ import ShoalCore
 
 /// Reports publications that this member may have lost, and subscribers that block publications.
 extension EngineDriver {
-  /// Tells subscribers of the publications that failed members, or the death of this member, may have cost them. Call it
-  /// before `unresponsiveMembers` follows the events.
+  /// Tells subscribers of the publications that failed members, or the death of this member, may have cost them.
   func reportGaps(after events: [EngineEvent], _ warnings: [OperatorWarning]) {
-    for event in events {
-      messages.follow(event) { member in
-        // Releases before 0.5 send no `TopicsByPublisher.end`. They deliver their publications before they leave, if they can.
-        let isOlder = member.release.map { $0.hasPrefix("0.3.") || $0.hasPrefix("0.4.") } ?? true
-        return member.id == identity.id
-          || isOlder && member.leaveReason == .left && unresponsiveMembers.isResponsive(member.id)
-      }
-    }
+    for event in events { messages.follow(event) { $0.id == identity.id } }
     messages.follow(refutations: engine.refutationCount, hasRefutedDeath: warnings.contains(.returnedFromDeath))
   }
 

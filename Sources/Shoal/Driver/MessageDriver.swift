@@ -49,7 +49,6 @@ final class MessageDriver: @unchecked Sendable {
   let handlers: HandlerRegistry
   let tracing: MessageTracing
   let receiver: MessageReceiver
-  let firstRelease = LegacyVersionMembers()
   private let keys: NodeKeyring
   private let link = Link()
   /// Nil before `start` and after `stop`.

@@ -101,10 +101,7 @@ extension Mesh {
   private static let silence = "it did not respond, or could not save the ban list; its log may say why"
 
   private func obstacles(at member: Member) async -> [String] {
-    guard certificate(of: member.id) != nil else {
-      let isOld = member.release?.hasPrefix("0.3.") ?? true
-      return [Self.absence + (isOld ? ", after an upgrade to release 0.4" : "")]
-    }
+    guard certificate(of: member.id) != nil else { return [Self.absence] }
     guard let reasons: [String] = await ask(.identities, of: member), await confirmsPolicy(member) else {
       return [Self.silence]
     }

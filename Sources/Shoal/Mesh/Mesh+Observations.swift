@@ -43,7 +43,6 @@ extension Mesh {
     let asked = Array((first + all.filter { $0.id != id && !subjects.contains($0.id) }).prefix(Self.observerLimit))
     let histories = await concurrently(asked.indices, limit: Self.observerWidth) { [self] place in
       let (member, sent) = (asked[place], driver.runtime.monotonic)
-      guard member.recordsObservations else { return ObservationHistory?.none }
       // A later question asks for a longer time, so that all answers begin at one moment.
       let span = seconds + Double(sent.since(start)) / 1e9
       var history: ObservationHistory? =

@@ -26,8 +26,7 @@ extension Mesh {
     return facts
   }
 
-  /// Asks a member for facts that its record does not show, such as its use of memory. Members of releases before 0.3
-  /// do not know this question, and are not asked.
+  /// Asks a member for facts that its record does not show, such as its use of memory.
   ///
   /// - Returns: nil when the member does not answer.
   package func facts(of member: Member) async -> PeerFacts? { await ask(.facts, of: member) }
@@ -39,7 +38,7 @@ extension Mesh {
 
   /// Asks a member for the events that it has recorded.
   package func history(of member: Member) async -> [UInt8]? {
-    guard let question = try? JSONEncoder().encode(PeerQuestion.history), member.release != nil else { return nil }
+    guard let question = try? JSONEncoder().encode(PeerQuestion.history) else { return nil }
     return try? await ask(Array(question), of: member.id)
   }
 
@@ -74,7 +73,7 @@ extension Mesh {
   ///
   /// - Returns: the removed member; nil when no asked member knows the name.
   package func evictElsewhere(_ name: String) async throws(MeshError) -> Member? {
-    let elders = members.filter { $0.id != id && $0.release != nil }.sorted { $0.seniority < $1.seniority }
+    let elders = members.filter { $0.id != id }.sorted { $0.seniority < $1.seniority }
     for elder in elders.prefix(3) {
       guard let outcome: PeerOutcome = await ask(.evict(name: name), of: elder) else { continue }
       if let refusal = outcome.refusal { throw MeshError(.operationRefused, refusal) }
@@ -84,9 +83,6 @@ extension Mesh {
   }
 
   func operate(_ question: PeerQuestion, on member: Member) async throws(MeshError) {
-    guard member.release != nil else {
-      throw MeshError(.operationRefused, "\(member.name) runs a release before 0.3; ask its own agent")
-    }
     guard let outcome: PeerOutcome = await ask(question, of: member) else {
       throw MeshError(
         .operationRefused, "\(member.name) did not respond, so the outcome is unknown; try again")
@@ -97,7 +93,7 @@ extension Mesh {
   func ask<Answer: Decodable>(_ question: PeerQuestion, of member: Member, within limit: Duration = patience) async
     -> Answer?
   {
-    guard member.release != nil, let question = try? JSONEncoder().encode(question),
+    guard let question = try? JSONEncoder().encode(question),
       let answer = try? await ask(Array(question), of: member.id, within: limit)
     else { return nil }
     return try? JSONDecoder().decode(Answer.self, from: Data(answer))

@@ -44,10 +44,6 @@ extension Mesh {
       throw MeshError(
         .operationRefused, "no member may coordinate; start or undrain a server, and recover the cluster there")
     }
-    guard named.id == id || named.release?.hasPrefix("0.3.") == false else {
-      throw MeshError(
-        .operationRefused, "\(named.name) would become coordinator, but runs a release before 0.4; upgrade it")
-    }
     let (events, before) = (events.makeAsyncIterator(), reignHistory.last?.reign.epoch ?? 0)
     if named.id == id { try await forceQuorum() } else { try await operate(.formQuorum, on: named) }
     guard await reign(above: before, timeout: Self.recoveryPatience, in: events) != nil else {

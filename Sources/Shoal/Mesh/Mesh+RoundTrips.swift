@@ -57,7 +57,7 @@ extension Mesh {
     await withTaskGroup(of: (place: Int, name: String, times: [Double?])?.self) { group in
       for (place, members) in groups.enumerated() {
         group.addTask {
-          for member in members.filter(\.measuresOnRequest).prefix(Self.delegates) {
+          for member in members.prefix(Self.delegates) {
             let times =
               member.id == self.id
               ? await self.roundTrips(to: targets) : await self.ask(.roundTrips(targets), of: member)

@@ -10,7 +10,7 @@ package struct TracedMember: Codable, Sendable, Hashable {
     case noAnswer
     /// The member has left gracefully before it answered.
     case left
-    /// The member runs a release before 0.4, which passes markers on but does not record them.
+    /// The member runs a release before 0.4, which does not record markers. Only agents before 0.7 report this.
     case olderRelease
   }
 
@@ -56,11 +56,9 @@ extension Mesh {
     var generator = driver.runtime.generator
     let asked = members.filter { $0.id != id }.shuffled(using: &generator).prefix(sample)
     let (marker, published) = try await spreadMarker()
-    var traced = asked.map {
-      TracedMember(id: $0.id, name: $0.name, gap: $0.measuresOnRequest ? .noAnswer : .olderRelease)
-    }
+    var traced = asked.map { TracedMember(id: $0.id, name: $0.name, gap: .noAnswer) }
     let end = clock.now + timeout
-    var open = traced.indices.filter { traced[$0].gap != .olderRelease }
+    var open = Array(traced.indices)
     repeat {
       guard (try? await clock.sleep(for: Self.tracePause)) != nil else { break }
       await withTaskGroup(of: (Int, TracedMember?).self) { group in
@@ -139,9 +137,4 @@ extension Mesh {
       age: driver.runtime.monotonic.since(arrival.time), teller: arrival.teller == .unknown ? nil : arrival.teller,
       way: way)
   }
-}
-
-extension Member {
-  /// Whether the member runs Shoal 0.4 or later, which records when markers arrive, and measures round trips on request.
-  var measuresOnRequest: Bool { release.map { !$0.hasPrefix("0.3.") } ?? false }
 }

@@ -49,7 +49,7 @@ public final class Mesh: MessageSender {
       canSend: { [id = driver.identity.id] peer in
         driver.read { peer == id && $0.phase == .admitted || $0.isLivingPeer(peer) || $0.isClient(peer) }
       },
-      isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil, firstRelease: driver.messages.firstRelease,
+      isStopped: { driver.publisher.read { $0.isStopped } }, lookUp: nil,
       failedCalls: RecentlyFailedPeers(driver.runtime), receiver: driver.messages.receiver, meters: reporter.meters)
     reporter.meters.enable(.request, .update)
   }

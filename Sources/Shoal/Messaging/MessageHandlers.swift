@@ -283,8 +283,8 @@ public struct MessageHandlers: Sendable {
   }
   func requestHandler(_ name: String) -> RequestHandler? { Self.find(name, in: requests) }
 
-  /// Finds a handler, also by the full name of a type. Members of Shoal 0.1 send that name, with the module. A handler
-  /// with a name that was given by hand comes first.
+  /// Finds a handler, also by the full name of a type, with its module. A handler with a name that was given by hand
+  /// comes first.
   private static func find<Handler>(_ name: String, in handlers: [String: Entry<Handler>]) -> Handler? {
     if let entry = handlers[name] { return entry.handler }
     let portable = MessageTypeName.portable(name)

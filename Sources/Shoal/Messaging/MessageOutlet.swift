@@ -10,7 +10,6 @@ struct MessageOutlet: Sendable {
   let isStopped: @Sendable () -> Bool
   /// Looks for a receiver that this client does not know yet; nil for a member, which knows all members.
   let lookUp: (@Sendable () async -> Void)?
-  var firstRelease = LegacyVersionMembers()
   let failedCalls: RecentlyFailedPeers
   let receiver: MessageReceiver
   /// Nil for a client, which has no metrics.
@@ -32,7 +31,7 @@ struct MessageOutlet: Sendable {
   func packs(_ bytes: [UInt8], to receiver: NodeID, options: borrowing SendOptions) -> Bool {
     guard bytes.count <= Message.batchedLimit, options.completion == .accepted else { return false }
     return gate.pack(
-      bytes, to: receiver, lane: options.lane, name: options.name.map { firstRelease.name($0, at: receiver) } ?? "",
+      bytes, to: receiver, lane: options.lane, name: options.name ?? "",
       correlation: options.correlation ?? ReceivedMessage.currentCorrelation)
   }
 
@@ -123,7 +122,7 @@ struct MessageOutlet: Sendable {
       kind: isRequest ? .request : .send, peer: message.receiver, lane: options.lane,
       isPressing: !isRequest && options.completion == .acknowledged,
       correlation: options.correlation ?? ReceivedMessage.currentCorrelation,
-      name: options.name.map { firstRelease.name($0, at: message.receiver) } ?? "",
+      name: options.name ?? "",
       payload: message.bytes)
   }
 }

@@ -52,7 +52,8 @@ struct TopicsByPublisher {
 
   /// Follows an event of the engine. Returns a publisher whose last publications may be lost, with the gaps.
   ///
-  /// - Parameter hasDelivered: whether a member that has left without `end` has delivered its publications.
+  /// - Parameter hasDelivered: whether a member that has left without `end` has delivered its publications, as this
+  ///   member has to itself.
   mutating func follow(_ event: EngineEvent, hasDelivered: (Member) -> Bool) -> (
     publisher: NodeID, gaps: [TopicGap]
   )? {

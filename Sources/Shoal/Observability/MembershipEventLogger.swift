@@ -106,7 +106,7 @@ final class MembershipEventLogger {
       logger.warning(
         "a region was unreachable for detection.crossRegionTimeout; declared its members dead",
         metadata: ["cut": "\(cut)", "members": "\(cut.memberCount)"])
-    case .firstRelease, .returnedFromDeath: break
+    case .returnedFromDeath: break
     case .epochTooLow(let epoch, let lowest):
       reporter.complain(
         "this member has won the election with too low an epoch, and cannot lead; make the election strategy grant at least Candidacy.lowestEpoch",
@@ -148,6 +148,9 @@ final class MembershipEventLogger {
       reporter.complain(
         "all TCP connections fail; callers avoid this member until they work; check its firewall or sidecar")
     case .streamsRestored: logger.notice("TCP works again")
+    case .joinerTooOld(let name, let release):
+      reporter.complain(
+        "rejected a node with a release before 0.5; upgrade it", ["name": "\(name)", "release": "\(release ?? "before 0.3")"])
     case .otherElection(let name, let election):
       reporter.complain(
         "rejected a node with a different election strategy; give all members the same one",

@@ -97,7 +97,7 @@ extension EventHistory {
   /// joined first.
   static func ask(_ mesh: Mesh) async -> [UInt8]? {
     let (myself, coordinator) = (mesh.id, mesh.coordinator?.coordinator)
-    let others = mesh.members.filter { $0.id != myself && $0.release != nil }.sorted { one, other in
+    let others = mesh.members.filter { $0.id != myself }.sorted { one, other in
       (one.id == coordinator ? 0 : one.seniority) < (other.id == coordinator ? 0 : other.seniority)
     }
     for member in others.prefix(3) {

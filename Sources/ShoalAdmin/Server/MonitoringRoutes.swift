@@ -34,7 +34,6 @@ package enum MonitoringRoutes {
         case .told(let keys) where keys.isAtRisk: return try answer(PartitionFacts.risk)
         case .unanswered:
           return try answer("this agent runs without placement, and no agent with placement responded")
-        case .unknown: return try AdminRoutes.answer(["status": "ok", "partitions": "unknown"])
         case .told, nil: return try answer(nil)
         }
       }

@@ -1009,7 +1009,7 @@ components:
       required: [status]
       properties:
         status: {type: string, enum: [ok]}
-        partitions: {type: string, enum: [unknown], description: Present if the agent cannot know the state of the partitions.}
+        partitions: {type: string, enum: [unknown], description: Only from agents before 0.7 that cannot know the state of the partitions.}
     Member:
       type: object
       description: One process of the cluster. Later releases may add values to its lists of names.

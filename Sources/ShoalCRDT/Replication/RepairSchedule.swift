@@ -40,7 +40,7 @@ struct RepairSchedule {
   /// - Parameter idleChoice: chooses the partner of an idle replica. It is equal for all values of this member, so that
   ///   their repairs share a connection.
   mutating func partners(among others: [Member], idleChoice: UInt64) -> [NodeID] {
-    let able = others.filter { !outsiders.contains($0.id) && $0.release?.hasPrefix("0.3.") == false }
+    let able = others.filter { !outsiders.contains($0.id) }
     partnerCount = able.count
     guard !able.isEmpty else { return [] }
     let start = Int((pause == Self.longestPause ? idleChoice : draw()) % UInt64(able.count))

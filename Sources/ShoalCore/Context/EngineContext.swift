@@ -128,10 +128,9 @@ struct EngineContext: ~Copyable {
 
   // MARK: Helpers, which relay between two other members
 
-  /// Whether a helper and a target both run a release that relays.
+  /// Whether a helper and a target are two living members.
   func mayRelay(to target: SlotIndex, via helper: SlotIndex) -> Bool {
     helper != target && members.status(helper).isLiving && members.status(target).isLiving
-      && !members.record(helper).predatesRelays && !members.record(target).predatesRelays
   }
 
   /// Draws a member that may relay to the target; nil when eight draws find none.

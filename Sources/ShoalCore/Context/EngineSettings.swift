@@ -57,9 +57,6 @@ struct EngineSettings {
   let acceptsAnySpare: Bool
   /// The hash of all configured rules for choosing the coordinator; 0 for the default rules.
   let coordinationRules: UInt64
-  /// The hash of the rules for choosing the coordinator, as Shoal 0.1 computes it. Members that run Shoal 0.1 are
-  /// recognized by it during a rolling update.
-  let firstCoordinationRules: UInt64
   /// Whether this member saves its coordination state, such as its votes, so that it survives a restart.
   let remembers: Bool
 
@@ -131,12 +128,12 @@ struct EngineSettings {
     leaseTime = Nanoseconds(configuration.coordination.leaseTime)
     voterTimeout = Nanoseconds(configuration.coordination.voterTimeout)
     acceptsAnySpare = configuration.coordination.acceptsAnySpare
-    firstCoordinationRules =
+    let rulesHash =
       quorum == .none
       ? ranking.fingerprint
       : StableHash.combine(StableHash.combine(ranking.fingerprint, quorum.fingerprint), leaseTime)
     let areDefault = quorum == .none && configuration.coordination.policy == .oldest
-    coordinationRules = areDefault ? 0 : firstCoordinationRules
+    coordinationRules = areDefault ? 0 : rulesHash
     profile = ElectionProfile(
       role: configuration.coordination.role, hasStateFile: remembers,
       isEligible: configuration.coordination.isEligible && (isCoordinating || quorum == .none),

@@ -108,9 +108,7 @@ extension Coordination {
   /// Counts an answer that confirms this member's view of the cluster, and claims to coordinate once enough members
   /// have confirmed it. All other answers are ignored here, because the epoch that they bring was recorded already.
   mutating func takeAnswer(_ header: DatagramHeader, from sender: NodeID, in context: inout EngineContext) {
-    guard
-      header.fingerprint == context.members.coordinationFingerprint
-        || header.fingerprint == context.firstCoordinationFingerprint,
+    guard header.fingerprint == context.members.coordinationFingerprint,
       let isConfirmed = attempt.confirm(header.sequence, by: sender)
     else { return }
     context.counters.coordinationConfirmations += 1

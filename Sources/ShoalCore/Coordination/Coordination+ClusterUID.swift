@@ -4,22 +4,15 @@
 /// first lease ─▶ voters store the list under its epoch ─▶ voters store the list with the UID ─▶ the term begins
 ///                                                          members learn the UID from the claim, or from any record
 /// ```
-/// The UID is decided like any change of the voters, so every later coordinator finds it. A cluster of an earlier
-/// release takes the same steps during a term, once its coordinator and its living voters are upgraded.
+/// The UID is decided like any change of the voters, so every later coordinator finds it. A cluster whose state
+/// files have no UID takes the same steps during a term.
 extension Coordination {
   /// About how many members add the UID to their records in one probe period.
   private static let publishersPerPeriod = 32
 
-  /// Returns the UID that this coordinator must add to the list of voters; nil if the cluster has one, or cannot keep
-  /// one yet.
+  /// Returns the UID that this coordinator must add to the list of voters; nil if the cluster has one.
   func missingUID(under lease: CoordinatorLease, in context: borrowing EngineContext) -> ClusterUID? {
     guard context.cluster.uid == nil, lease.seats.cluster == nil else { return nil }
-    for name in lease.seats.names {
-      if let index = context.members.table.livingHolder(ofName: name), context.members.record(index).predatesClusterUID
-      {
-        return nil
-      }
-    }
     // State files of all releases keep the oldest term. So a cluster mostly gets its UID back after a rollback.
     let oldest = terms.history.reigns.first?.reign
     return ClusterUID(epoch: oldest?.epoch ?? lease.epoch, coordinator: oldest?.coordinator ?? context.members.me.id)

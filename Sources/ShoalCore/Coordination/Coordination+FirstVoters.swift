@@ -68,7 +68,7 @@ extension Coordination {
       let record = context.members.record(index)
       guard context.members.status(index) != .left,
         (record.seniority, record.id) < (eldest.record.seniority, eldest.record.id),
-        record.rules == context.members.me.rules, !record.predatesClusterUID
+        record.rules == context.members.me.rules
       else { continue }
       eldest = (index, record)
     }

@@ -245,12 +245,8 @@ extension Coordination {
     }
     context.members.note(epoch: header.epoch)
     if header.type == .coordinationQuery {
-      // Members with Shoal 0.1 compute the fingerprint of a view in another way, and compare the answer with their own.
-      // So answer them with the value that Shoal 0.1 computes.
-      let first = context.firstCoordinationFingerprint
       sendCoordination(
-        .coordinationAnswer, sequence: header.sequence, to: index, epoch: context.members.highestEpoch,
-        fingerprint: header.fingerprint == first ? first : nil, in: &context)
+        .coordinationAnswer, sequence: header.sequence, to: index, epoch: context.members.highestEpoch, in: &context)
     } else if header.type == .coordinationElection {
       force(above: header.epoch, in: &context)
     } else {
@@ -259,7 +255,7 @@ extension Coordination {
   }
 
   mutating func sendCoordination(
-    _ type: DatagramType, sequence: UInt32, to index: SlotIndex, epoch: UInt64, fingerprint: UInt64? = nil,
+    _ type: DatagramType, sequence: UInt32, to index: SlotIndex, epoch: UInt64,
     in context: inout EngineContext
   ) {
     if type == .coordinationQuery {
@@ -271,7 +267,7 @@ extension Coordination {
     }
     let start = context.outbox.bytes.count
     DatagramHeader(
-      coordination: type, sequence: sequence, fingerprint: fingerprint ?? context.members.coordinationFingerprint,
+      coordination: type, sequence: sequence, fingerprint: context.members.coordinationFingerprint,
       epoch: epoch
     )
     .write(to: &context.outbox.bytes)

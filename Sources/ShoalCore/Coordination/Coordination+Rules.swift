@@ -32,7 +32,7 @@ extension Coordination {
     guard !wanted.predatesRoles else {
       // Earlier releases remove what they would not publish themselves.
       let keepsUID = context.settings.keepsClusterUID && wanted.rules == context.members.me.rules
-      return wanted.with(cluster: keepsUID && !wanted.predatesClusterUID ? uid : nil)
+      return wanted.with(cluster: keepsUID ? uid : nil)
     }
     let takesFlag = wanted.role == .member && standsBack(wanted, in: context)
     return (takesFlag ? wanted.with(flags: wanted.flags.union(.notEligible)) : wanted).with(cluster: uid)

@@ -5,8 +5,7 @@ extension Coordination {
     guard case .expectedSize(let size) = quorum(in: context), let seats = votes.list, hasLivingMajority(in: context)
     else { return false }
     let coordinator = reign.flatMap { context.members.find($0.coordinator) }.map { context.members.record($0) }
-    // Coordinators of earlier releases move a vote only after its member has left.
-    guard coordinator?.predatesRelays != true, coordinator?.hasQuorumSetting != false else { return false }
+    guard coordinator?.hasQuorumSetting != false else { return false }
     let zones = VoterZones(seats, in: context)
     if seats.contains(name), seats.size > size || zones.departing(in: context) != nil { return true }
     guard seats.size > seats.majority else { return false }

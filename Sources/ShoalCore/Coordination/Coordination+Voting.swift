@@ -9,7 +9,7 @@ extension Coordination {
   ) throws(WireError) -> Bool {
     switch header.type {
     case .leaseRequest:
-      let request = try LeaseRequest(from: &reader, commonLease: context.settings.leaseTime)
+      let request = try LeaseRequest(from: &reader)
       vote(on: request, sequence: header.sequence, of: index, in: &context)
       return request.seats.names.isEmpty && !request.isHeld && hasVote(in: context)
     case .leaseAnswer:

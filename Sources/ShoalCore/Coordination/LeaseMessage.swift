@@ -7,8 +7,6 @@
 /// | 4 | length of the lease in milliseconds, 1 to 60,000 |
 /// | 14 + 8 each | voters, a `VoterSet`; an empty one asks for the present voters |
 /// | 8 + 24 each | only with the flag 8: `VoteOwners` |
-///
-/// Members that run Shoal 0.1 leave out the length of the lease, which is then the same on all members.
 package struct LeaseRequest: Hashable, Sendable {
   package var epoch: UInt64
   package var isFirst: Bool
@@ -34,20 +32,15 @@ package struct LeaseRequest: Hashable, Sendable {
     self.seats = seats
   }
 
-  /// - Parameter commonLease: the lease time for requests of Shoal 0.1, which leave it out.
-  package init(from reader: inout ByteReader, commonLease: Nanoseconds) throws(WireError) {
+  package init(from reader: inout ByteReader) throws(WireError) {
     epoch = try reader.readUInt64()
     guard epoch >= 1 else { throw .malformed }
     let flags = try reader.readUInt8()
     isFirst = flags & Self.firstFlag != 0
     isHeld = flags & Self.heldFlag != 0
-    if reader.remaining % 8 == VoterSet.firstHeadBytes % 8 {
-      leaseTime = commonLease
-    } else {
-      let milliseconds = try reader.readUInt32()
-      guard (1...Self.longestLease).contains(milliseconds) else { throw .malformed }
-      leaseTime = .milliseconds(UInt64(milliseconds))
-    }
+    let milliseconds = try reader.readUInt32()
+    guard (1...Self.longestLease).contains(milliseconds) else { throw .malformed }
+    leaseTime = .milliseconds(UInt64(milliseconds))
     seats = try VoterSet(from: &reader)
     guard flags & Self.transfersFlag != 0 else { return }
     owners = flags & Self.ownersFlag != 0 ? try VoteOwners(from: &reader) : VoteOwners()
@@ -129,7 +122,7 @@ struct LeaseAnswer: Hashable, Sendable {
     let start = bytes.count
     bytes.write(UInt8(absentNames.count))
     for name in absentNames { bytes.writeString(name) }
-    // With this length, a reader could take the voters for a list of Shoal 0.1.
+    // With this length, releases up to 0.6 could take the voters for a list without a size.
     if (bytes.count - start) % 8 == 7 { bytes.write(UInt8(0)) }
   }
 }

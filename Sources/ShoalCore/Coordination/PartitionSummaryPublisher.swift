@@ -35,10 +35,7 @@ struct PartitionSummaryPublisher {
     guard let reign, let index = context.members.find(reign.coordinator), context.members.me.lacksPlacement else {
       return
     }
-    let record = context.members.record(index)
-    // Release 0.4 publishes no summary.
-    let assumed = record.predatesClusterUID && record.runsPlacement ? PartitionMapSummary(.hasStores) : nil
-    guard let summary = record.partitions ?? assumed, summary.flags.contains(.hasStores) else { return }
+    guard let summary = context.members.record(index).partitions, summary.flags.contains(.hasStores) else { return }
     if let storesEpoch, summary.firstEpoch > storesEpoch, coordinator != reign.coordinator {
       guard let former = context.members.find(coordinator), context.members.status(former).isLiving else {
         let reports = context.random.below(context.members.livingCount) < Self.reportersPerPeriod

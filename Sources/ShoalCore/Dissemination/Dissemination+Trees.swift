@@ -7,17 +7,16 @@ extension Dissemination {
   /// - Parameter bornAt: when the updates arose; nil for fields that are no updates.
   mutating func startTree(_ fields: RawSpan, bornAt: Instant?, in context: inout EngineContext) {
     let isByZones =
-      context.members.locations.zones.count > 1 && context.members.locations.unawareCount == 0 && context.uses(.regions)
+      context.members.locations.zones.count > 1 && context.uses(.regions)
       && context.now >= ignoresZonesUntil
     startTree(fields, bornAt: bornAt, in: isByZones ? .everywhere : nil, in: &context)
   }
 
-  /// Tells the members of some zones whether a region answers. Does nothing beside members that ignore locations: then
-  /// each member finds out by its own probes.
+  /// Tells the members of some zones whether a region answers.
   mutating func tell(
     _ report: RegionReachabilityReport, to scope: TreeScope, in context: inout EngineContext
   ) {
-    guard context.phase == .admitted, context.members.locations.unawareCount == 0, treeAllowance.take(at: context.now)
+    guard context.phase == .admitted, treeAllowance.take(at: context.now)
     else { return }
     var fields: [UInt8] = []
     report.write(to: &fields)

@@ -40,9 +40,7 @@ extension Engine {
 
   /// Returns whether a cohort is announced by a feed. Opens a feed if the demand makes this a mass join.
   private mutating func openFeed(for cohort: [JoinCandidate]) -> Bool {
-    guard let first = cohort.first, cohort.allSatisfy({ $0.isCurrent }) else {
-      return false
-    }
+    guard let first = cohort.first else { return false }
     let demand = acceptor.candidates.count
     let isMass = demand >= RecentJoiners.burst
     let recent = context.areNewcomersArriving ? context.members.newcomers.inRow : 0

@@ -69,13 +69,12 @@ extension Engine {
   }
 
   /// Whether more than an eighth of the other members in this region say that they lose many packets, too. The
-  /// network is then at fault. True as well when fewer than two of them run a release that would say so.
+  /// network is then at fault. True as well when there are fewer than two of them.
   private var isLossWidespread: Bool {
     var home = context.hasRegions ? [] : context.members.living
     if context.hasRegions { context.members.locations.forEachMember(ofRegion: context.myRegion) { home.append($0) } }
     let others = stride(from: 0, to: home.count, by: max(1, home.count / Self.lossSample))
       .filter { home[$0] != context.members.myIndex }.map { context.members.record(home[$0]) }
-      .filter { !$0.predatesRelays }
     return others.count < 2 || 8 * others.count { $0.flags.contains(.losesPackets) } > others.count
   }
 }

@@ -42,6 +42,10 @@ extension Engine {
     var acceptor = joiner.checker
     if case .alive(let record)? = try reader.nextUpdate() { acceptor = record }
     guard let acceptor, acceptor.id == peer else { throw .malformed }
+    guard !acceptor.isTooOld else {
+      report(.refused(.noCommonVersion), of: seed)
+      return stop(.refused(.noCommonVersion))
+    }
     // Seeds of earlier releases admit a process whatever its election strategy is.
     guard context.settings.election == nil || acceptor.election != nil else {
       return stop(because: seed, electsBy: nil)

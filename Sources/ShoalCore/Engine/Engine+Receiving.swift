@@ -87,7 +87,6 @@ extension Engine {
     let hasNews = hasRefuted && context.isUsingTrees || context.phase == .leaving
     context.send(.ack, sequence: ping.header.sequence, to: index, introducingMyself: hasNews, by: ping.way)
     if joiner.isWaitingForList { antiEntropy.startStreamRepair(with: index, in: &context) }
-    if context.isOfFirstRelease(ping.header) { context.outbox.warnings.append(.firstRelease(ping.sender)) }
     _ = compareLists(by: ping.header, of: ping.sender)
   }
 
@@ -97,7 +96,6 @@ extension Engine {
     // A joiner, which is no member yet, may have sent the ack.
     completePing(ack.header.sequence, by: ack.sender, over: ack.way)
     guard let index = noteSender(of: ack) else { return }
-    if context.isOfFirstRelease(ack.header) { context.outbox.warnings.append(.firstRelease(ack.sender)) }
     // Member lists are repaired only after an ack, because an ack shows that datagrams get through both ways.
     let isRepairDue = compareLists(by: ack.header, of: ack.sender)
     if isRepairDue, context.members.status(index).isLiving { antiEntropy.startRepair(with: index, in: &context) }

@@ -59,6 +59,6 @@ package enum OperatorWarning: Sendable, Equatable {
   case regionReached(UnreachableRegion)
   /// A region has not answered for `crossRegionTimeout`, and its members were declared dead.
   case regionLost(UnreachableRegion)
-  /// A member runs Shoal 0.1. Repeated with each of its datagrams, and not logged.
-  case firstRelease(NodeID)
+  /// A joiner was refused, because its release is too old; nil stands for one before 0.3.
+  case joinerTooOld(name: String, release: String?)
 }

@@ -16,7 +16,6 @@ extension JoinAcceptor {
     guard let candidate = candidates[id] else { return }
     candidates[id]?.step = .checking(AddressCheck(exchange: context.drawSequence(), startedAt: context.now))
     context.timers.set(.check, key: candidate.stream.raw, at: context.now + AddressCheck.firstWait)
-    guard candidate.answersChecks else { return }
     context.write(.check, on: candidate.stream) { [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
     }
@@ -39,9 +38,8 @@ extension JoinAcceptor {
       return refuse(id, .unreachable, in: &context) { $0.writeField(record.endpoint) }
     }
     if check.attempts == AddressCheck.attemptsBeforeDial { context.dialTunnel(to: record.id, at: record.endpoint) }
-    if !candidate.isCurrent || check.attempts >= AddressCheck.attemptsBeforeDial
-      || check.repeatsAt.map({ $0 <= context.now }) == true
-    {
+    let isOverdue = check.repeatsAt.map { $0 <= context.now } ?? false
+    if isOverdue || check.attempts >= AddressCheck.attemptsBeforeDial {
       ping(candidate, sequence: check.exchange + check.attempts, in: &context)
     }
     // Wait longer if this process runs late, since it also reads answers late.
@@ -51,7 +49,6 @@ extension JoinAcceptor {
   }
 
   private func ping(_ candidate: JoinCandidate, sequence: UInt32, in context: inout EngineContext) {
-    guard candidate.answersChecks else { return context.pingNonMember(candidate.record, sequence: sequence) }
     let start = context.beginDatagram(.ping, sequence: sequence)
     context.endDatagram(from: start, receiver: candidate.record.id, endpoint: candidate.record.endpoint)
   }

@@ -80,15 +80,12 @@ extension JoinAcceptor {
     _ candidate: JoinCandidate, granted: MemberRecord, voters: VoterSet?, absentNames: [String], feed: Instant?,
     in context: inout EngineContext
   ) {
-    let isCurrent = candidate.isCurrent
-    let sources = isCurrent ? sources.choose(for: granted, feed: feed, in: &context) : []
+    let sources = sources.choose(for: granted, feed: feed, in: &context)
     context.counters.joinsAdmitted += 1
     if !sources.isEmpty { context.counters.joinsRedirected += 1 }
     context.streams[candidate.stream] = .serving(peer: granted.id)
-    context.write(.admitted(version: candidate.version), on: candidate.stream) { [me = context.members.me] bytes in
+    context.write(.admitted(version: candidate.version), on: candidate.stream) { bytes in
       bytes.writeField(FieldTag.update) { granted.write(to: &$0) }
-      // A joiner of this release has kept this member's record from the check.
-      if !isCurrent { bytes.writeField(FieldTag.update) { me.write(to: &$0) } }
       bytes.writeField(voters: voters, absent: absentNames)
       for source in sources { source.write(to: &bytes) }
       if feed != nil { bytes.writeField(FieldTag.feed) { _ in } }

@@ -18,16 +18,12 @@ struct JoinCandidate {
   let ownEndpoint: Endpoint
   /// The protocol version that the candidate and this member use.
   let version: UInt8
-  let answersChecks: Bool
   /// Whether the candidate leaves the founding of a cluster to others.
   let joinsOnly: Bool
   var step: Step
   /// The members that had the candidate's address when the candidate answered there. Two processes cannot share a port,
   /// so they are gone. A member that has joined there since may be the candidate's successor instead.
   var predecessors: [NodeID] = []
-
-  /// Whether the candidate runs release 0.5 or later: it repeats its own pings, and takes sources of the member list.
-  var isCurrent: Bool { answersChecks && !record.predatesFeeds }
 }
 
 /// The progress of the check that a candidate can be reached at its address.
@@ -70,6 +66,11 @@ extension JoinCandidate {
       context.refuse(id, .invalidRecord)
       return nil
     }
+    guard !wanted.isTooOld else {
+      context.outbox.warnings.append(.joinerTooOld(name: wanted.name, release: wanted.release))
+      context.refuse(id, .noCommonVersion)
+      return nil
+    }
     guard !context.refuseIfForeign(wanted.cluster, at: wanted.endpoint, on: id) else { return nil }
     guard context.checkElection(with: wanted) else {
       // Earlier releases know this reason, and skip the field.
@@ -82,7 +83,7 @@ extension JoinCandidate {
     let seen = fields.isAddressSeen ? seenEndpoint(of: wanted, dialling: fields.dialled, on: id, in: context) : nil
     return JoinCandidate(
       stream: id, record: seen.map { wanted.with(endpoint: $0) } ?? wanted, ownEndpoint: wanted.endpoint,
-      version: version, answersChecks: fields.answersChecks, joinsOnly: fields.joinsOnly,
+      version: version, joinsOnly: fields.joinsOnly,
       step: .queued)
   }
 
@@ -109,7 +110,6 @@ private struct JoinRequestOptions {
   var isAddressSeen = false
   /// The address at which the candidate has dialled this member.
   var dialled: Endpoint?
-  var answersChecks = false
   var joinsOnly = false
 
   init(from reader: inout ByteReader) throws(WireError) {
@@ -118,7 +118,6 @@ private struct JoinRequestOptions {
         var content = ByteReader(field.bytes)
         (isAddressSeen, dialled) = (true, try? Endpoint(from: &content))
       }
-      if field.tag == FieldTag.answersChecks { answersChecks = true }
       if field.tag == FieldTag.joinsOnly { joinsOnly = true }
     }
   }

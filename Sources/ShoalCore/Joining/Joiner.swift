@@ -87,6 +87,7 @@ struct Joiner {
     let joinsOnly = context.joinsOnly
     context.write(.hello(context.members.me.versions), on: id) { [me = context.members.me] bytes in
       bytes.writeField(FieldTag.update) { me.write(to: &$0) }
+      // Releases up to 0.6 send no `check` frame without this field.
       bytes.writeField(FieldTag.answersChecks) { _ in }
       bytes.writeField(joinsOnly: joinsOnly)
       if followsSeenAddress { bytes.writeField(FieldTag.seenAddress) { seed.endpoint.write(to: &$0) } }

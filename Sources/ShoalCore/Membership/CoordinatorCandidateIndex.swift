@@ -9,8 +9,6 @@
 struct CoordinatorCandidateIndex {
   /// The fingerprint of the living members that may coordinate.
   private(set) var fingerprint = MemberListFingerprint()
-  /// The fingerprint of the living members that may coordinate, as Shoal 0.1 calculates it.
-  private(set) var firstFingerprint = MemberListFingerprint()
   /// The living members whose records say that they coordinate, in the order in which this member learned of it.
   private(set) var claimants: [SlotIndex] = []
   /// Members that have become candidates for coordinator since the engine last chose one. If `isCrowd` is set, the
@@ -123,13 +121,11 @@ struct CoordinatorCandidateIndex {
 
   private mutating func add(_ candidate: MemberRecord) {
     fingerprint.insert(MemberListFingerprint.coordinationContribution(of: candidate))
-    firstFingerprint.insert(MemberListFingerprint.firstCoordinationContribution(of: candidate))
     count(candidate.rules, 1)
   }
 
   private mutating func withdraw(_ candidate: MemberRecord) {
     fingerprint.remove(MemberListFingerprint.coordinationContribution(of: candidate))
-    firstFingerprint.remove(MemberListFingerprint.firstCoordinationContribution(of: candidate))
     count(candidate.rules, -1)
   }
 

@@ -15,8 +15,6 @@ struct LocationIndex {
   private(set) var zones: [Zone] = []
   /// The regions that have living members, sorted by their hashes.
   private(set) var regions: [Region] = []
-  /// The number of living members whose release forwards broadcasts without regard to locations.
-  private(set) var unawareCount = 0
 
   var byteCount: Int { zones.reduce(0) { $0 + $1.ring.byteCount } }
 
@@ -42,15 +40,11 @@ struct LocationIndex {
     let region = place(ofRegion: location.region)
     regions[region].count -= 1
     if regions[region].count == 0 { regions.remove(at: region) }
-    if record.predatesRelays { unawareCount -= 1 }
   }
 
   /// Follows a living member whose record `older` was just replaced in the table.
   mutating func update(_ index: SlotIndex, from older: MemberRecord, in table: borrowing MemberTable) {
-    let newer = table.record(index)
-    guard newer.location != older.location || !zones.isEmpty && newer.predatesRelays != older.predatesRelays else {
-      return
-    }
+    guard table.record(index).location != older.location else { return }
     remove(index, as: older, in: table)
     insert(index, in: table)
   }
@@ -65,7 +59,6 @@ struct LocationIndex {
       regions.insert(Region(id: location.region), at: region)
     }
     regions[region].count += 1
-    if record.predatesRelays { unawareCount += 1 }
   }
 
   /// Merges new members into the hash ring of a zone. This is needed before that ring is read in order.

@@ -123,7 +123,7 @@ extension Member {
   package var partitions: PartitionMapSummary? { record.partitions }
   /// Whether the member says that it runs without placement.
   package var lacksPlacement: Bool { record.lacksPlacement }
-  /// Whether the member certainly runs placement. For members of releases before 0.4, this is not known.
+  /// Whether the member runs placement.
   package var runsPlacement: Bool { record.runsPlacement }
   /// The earlier process of the same name that this member replaces; nil if there was none.
   package var supersedes: NodeID? { record.supersedes }

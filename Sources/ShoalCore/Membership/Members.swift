@@ -200,8 +200,8 @@ struct Members: ~Copyable {
   /// - Parameter zone: the place in `locations` of the zone whose ring is meant; nil for the ring of all members.
   mutating func settledRing(ofZone zone: Int?) -> MemberRing {
     if let zone = zone ?? (locations.zones.count == 1 ? 0 : nil) {
-      // Only members of earlier releases would go on sending trees for the ring of all members.
-      if locations.unawareCount == 0 { ring = nil }
+      // Trees that follow zones do not need the ring of all members.
+      ring = nil
       locations.settle(zone: zone, in: table)
       return locations.zones[zone].ring
     }

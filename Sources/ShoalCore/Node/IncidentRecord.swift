@@ -58,7 +58,7 @@ package struct IncidentRecord: Codable, Sendable, Hashable {
     (self.start, self.seconds, reporter) = (start, seconds, engine.myself.name)
     histories = answers.compactMap(\.history)
     missing = answers.filter { $0.history == nil }.map {
-      Gap(name: $0.member.name, reason: $0.member.recordsObservations ? .noAnswer : .olderRelease)
+      Gap(name: $0.member.name, reason: .noAnswer)
     }
     var processes: [Process] = []
     let living = engine.members(living: true)
@@ -88,9 +88,6 @@ package struct IncidentRecord: Codable, Sendable, Hashable {
 }
 
 extension Member {
-  /// Whether the member runs Shoal 0.5 or later, which keeps its observations.
-  package var recordsObservations: Bool { release.map { !$0.hasPrefix("0.3.") && !$0.hasPrefix("0.4.") } ?? false }
-
   /// The member's zone, after its region if it has one, since regions may have zones of the same names.
   package var zoneTitle: String? { zone.map { zone in region.map { "\($0)/\(zone)" } ?? zone } }
 }

@@ -5,8 +5,6 @@
 /// |---|---|
 /// | 1 | the number of leading bits of a NodeID that name its group: 9 to 14 |
 /// | 2 each | for each group, a hash of its members, with the salt of the `CompactDigest` |
-///
-/// Members of Shoal 0.3 skip these bytes, and answer with buckets.
 package struct BucketDigest: Equatable, Sendable {
   private let bits: Int
   private let words: [UInt16]

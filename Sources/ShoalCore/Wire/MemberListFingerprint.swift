@@ -19,14 +19,8 @@ package struct MemberListFingerprint: Hashable, Sendable, BitwiseCopyable {
   /// Returns the hash of a member that may coordinate. The coordination fingerprint, by which members compare their
   /// views of these candidates, is the sum of such hashes. Each covers all values that a policy can read.
   package static func coordinationContribution(of record: MemberRecord) -> UInt64 {
-    let words = firstCoordinationContribution(of: record)
-    return record.rules == 0 ? words : StableHash.combine(words, record.rules)
-  }
-
-  /// Returns the hash of a member that may coordinate as Shoal 0.1 calculates it, without the settings for choosing a
-  /// coordinator.
-  static func firstCoordinationContribution(of record: MemberRecord) -> UInt64 {
     let identity = StableHash.combine(StableHash.finalize(~record.id.high), record.id.low)
-    return StableHash.combine(StableHash.combine(identity, record.seniority), record.nameHash)
+    let words = StableHash.combine(StableHash.combine(identity, record.seniority), record.nameHash)
+    return record.rules == 0 ? words : StableHash.combine(words, record.rules)
   }
 }

@@ -9,7 +9,7 @@
 package struct MemberListPageRequest: Equatable, Sendable, BitwiseCopyable {
   package var cursor: UInt32
   package var fingerprint: UInt64
-  /// Nil without a list from this member, and for members of Shoal 0.3, which name no position.
+  /// Nil without a list from this member.
   package var position: UInt64?
 
   package init(cursor: UInt32, fingerprint: UInt64, position: UInt64? = nil) {

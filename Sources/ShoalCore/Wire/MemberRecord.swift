@@ -384,7 +384,7 @@ extension MemberRecord {
     return found
   }
 
-  /// Whether the member says that it runs without placement. Members of releases before 0.4 never do.
+  /// Whether the member says that it runs without placement.
   var lacksPlacement: Bool {
     var found = false
     eachField(FieldTag.recordNoPlacement) { _ throws(WireError) in found = true }

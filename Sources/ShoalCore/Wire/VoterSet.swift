@@ -8,8 +8,6 @@
 package struct VoterSet: Hashable, Sendable {
   /// The most votes that a quorum may have.
   package static let sizeLimit = 31
-  /// The number of bytes before the names in an encoded list, in the format of Shoal 0.1.
-  static let firstHeadBytes = 13
   /// The limit for `change`. A received list of voters with this many changes or more is malformed.
   package static let changeLimit: UInt32 = 1 << 31
 
@@ -59,14 +57,14 @@ package struct VoterSet: Hashable, Sendable {
 
   // MARK: Encoding of a list of voters
   // Fields, with their lengths in bytes: change (4), epoch (8), size (1), number of names (1), names (8 each), and the
-  // cluster's UID (8) if there is one. Shoal 0.1 had no unassigned votes, and leaves the size out.
+  // cluster's UID (8) if there is one.
 
   init(from reader: inout ByteReader) throws(WireError) {
     change = try reader.readUInt32()
     guard change < Self.changeLimit else { throw .malformed }
     epoch = try reader.readUInt64()
     size = Int(try reader.readUInt8())
-    let count = reader.remaining == size * 8 ? size : Int(try reader.readUInt8())
+    let count = Int(try reader.readUInt8())
     guard size <= Self.sizeLimit, count <= size else { throw .malformed }
     var names: [UInt64] = []
     names.reserveCapacity(count)

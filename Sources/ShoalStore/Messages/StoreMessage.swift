@@ -30,11 +30,6 @@ package enum StoreMessage {
   /// version of the sender's partition map.
   case report(UInt64, PlacementMap.Version)
   case permit(UInt64)
-  /// The question to a voter whether it knows a later partition map, with the time in nanoseconds on the sender's
-  /// clock, and the version of the sender's map. Owners of Shoal 0.3 ask it before they acknowledge a write by majority.
-  case question(UInt64, PlacementMap.Version)
-  /// A voter's answer to `question`, with its time: the voter knows no later partition map.
-  case vote(UInt64)
   /// The sender could not read a received message of this kind. It may run an earlier release.
   case unread(kind: UInt8)
 
@@ -86,10 +81,6 @@ package enum StoreMessage {
     case .permit(let time):
       bytes.write(Kind.permit.rawValue)
       bytes.writeVarint(time)
-    case .question(let time, let map):
-      bytes = StoreMessage.report(time, map).bytes + [1]
-    case .vote(let time):
-      bytes = StoreMessage.permit(time).bytes + [1]
     case .unread(let kind):
       bytes.write(Kind.unread.rawValue)
       bytes.write(kind)
@@ -129,10 +120,8 @@ package enum StoreMessage {
     case .report:
       let time = try reader.readVarint()
       let map = try PlacementMap.Version(from: &reader)
-      self = reader.remaining > 0 ? .question(time, map) : .report(time, map)
-    case .permit:
-      let time = try reader.readVarint()
-      self = reader.remaining > 0 ? .vote(time) : .permit(time)
+      self = .report(time, map)
+    case .permit: self = .permit(try reader.readVarint())
     case .unread: self = .unread(kind: try reader.readUInt8())
     }
   }

@@ -72,7 +72,7 @@ struct StoreContext {
     switch message {
     case .answer: node.sendAhead(message.bytes(in: node.takeBuffer()), to: member)
     case .patch(let patch): send(patch, changes: nil, to: member)
-    case .call, .open, .state, .have, .release, .report, .permit, .question, .vote, .unread:
+    case .call, .open, .state, .have, .release, .report, .permit, .unread:
       sendGathered()
       node.send(message.bytes, to: member)
     }

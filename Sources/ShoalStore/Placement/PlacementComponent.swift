@@ -458,10 +458,6 @@ package struct PlacementComponent: RecordPersisting {
         members[sender]?.status.isLiving == true
       else { return }
       context.send(StoreMessage.permit(time).bytes, to: sender)
-    } else if case .question(let time, let version) = message {
-      // Once this member knows a later map, or holds the sender dead, others may get the sender's partitions.
-      guard register.latest.version <= version, members[sender]?.status.isLiving == true else { return }
-      context.sendAhead(StoreMessage.vote(time).bytes, to: sender)
     } else if case .unread = message {
       observer?.fail(.unread(by: sender))
     } else {

@@ -2,8 +2,8 @@ import ShoalCore
 
 /// The messages by which members agree on a partition map; see `PartitionMapRegister`.
 enum PartitionMapMessage {
-  /// `hasMap` says that the cluster has had a map. It is nil from Shoal 0.3, which neither sends nor reads it.
-  case latest(epoch: UInt64, hasMap: Bool?)
+  /// `hasMap` says that the cluster has had a map.
+  case latest(epoch: UInt64, hasMap: Bool)
   case known(epoch: UInt64, PlacementMap)
   case offer(PlacementMap, holds: Bool)
   case kept(PlacementMap.Version)
@@ -18,7 +18,7 @@ enum PartitionMapMessage {
     case .latest(let epoch, let hasMap):
       bytes.write(Kind.latest.rawValue)
       bytes.writeVarint(epoch)
-      if let hasMap { bytes.write(UInt8(hasMap ? 1 : 0)) }
+      bytes.write(UInt8(hasMap ? 1 : 0))
     case .known(let epoch, let map):
       bytes.write(Kind.known.rawValue)
       bytes.writeVarint(epoch)
@@ -43,7 +43,7 @@ enum PartitionMapMessage {
     guard let kind = Kind(rawValue: try reader.readUInt8()) else { return nil }
     switch kind {
     case .latest:
-      self = .latest(epoch: try reader.readVarint(), hasMap: reader.isAtEnd ? nil : try reader.readUInt8() == 1)
+      self = .latest(epoch: try reader.readVarint(), hasMap: try reader.readUInt8() == 1)
     case .known: self = .known(epoch: try reader.readVarint(), try PlacementMap(from: &reader))
     case .offer:
       let holds = try reader.readUInt8() == 1

@@ -342,15 +342,12 @@ struct PartitionMapRegister {
     switch message {
     case .latest(let epoch, let hasMap):
       guard epoch >= self.epoch, context.accepts(epoch: epoch) else { return nil }
-      if epoch > self.epoch || hasMap == true && !knowsOfMap {
+      if epoch > self.epoch || hasMap && !knowsOfMap {
         self.epoch = epoch
-        if hasMap == true { noteMissedMap() }
+        if hasMap { noteMissedMap() }
         keep(in: &context)
       }
-      // Shoal 0.3 would prefer a map of `missedVersion` to the claims that it has gathered.
-      let isHidden = hasMap == nil && latest.version == Self.missedVersion
-      let known = isHidden ? latest.with(version: .init(epoch: 0, coordinator: 0, revision: 0)) : latest
-      context.send(PartitionMapMessage.known(epoch: epoch, known).bytes, to: sender)
+      context.send(PartitionMapMessage.known(epoch: epoch, latest).bytes, to: sender)
       return nil
     case .known(let epoch, let map):
       guard epoch == reign?.version.epoch else { return nil }

@@ -267,7 +267,7 @@ package struct StoreEngine {
     case .permit(let time):
       guard context.node.coordinator?.coordinator == sender else { return }
       extendPermission(since: .nanoseconds(Int64(clamping: time)))
-    case .report, .question, .vote, .unread: break
+    case .report, .unread: break
     }
   }
 

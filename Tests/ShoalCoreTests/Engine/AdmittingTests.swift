@@ -1,9 +1,9 @@
 import ShoalCore
 import Testing
 
-/// What a member tells the processes of a mass join, by their releases.
+/// What a member tells the processes that ask to join.
 @Suite struct AdmittingTests {
-  private static func record(_ number: Int, release: String = ShoalVersion.current, seniority: UInt64 = 0)
+  private static func record(_ number: Int, release: String? = ShoalVersion.current, seniority: UInt64 = 0)
     -> MemberRecord
   {
     MemberRecord(
@@ -17,11 +17,8 @@ import Testing
   {
     for number in numbers {
       let joiner = record(number, release: release)
-      var hello = WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)])
-      hello.writeField(FieldTag.answersChecks) { _ in }
-      node.deliver(hello, on: node.openStream(from: joiner.id))
-      node.receive(.ping, carrying: [], from: joiner.id)
-      try node.acknowledge(try #require(node.transmits.last).bytes, from: joiner.id)
+      node.deliver(WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)]), on: node.openStream(from: joiner.id))
+      try node.answerCheck(as: joiner.id)
     }
     node.clear()
     node.advance(by: .milliseconds(50))
@@ -56,35 +53,35 @@ import Testing
     #expect(admissions.allSatisfy { $0.contains(FieldTag.feed) })
   }
 
-  @Test("joiners of release 0.4 get the member's record, and neither sources nor a feed")
-  func olderJoiners() throws {
+  @Test("a joiner of a release before 0.5 is refused for good, and reported", arguments: [nil, "0.3.0", "0.4.1"])
+  func tooOld(release: String?) {
     var node = LoneNode(name: "me", seed: 1)
-    #expect(try Self.admit(release: "0.4.0", by: &node).allSatisfy { $0 == [FieldTag.update, FieldTag.update] })
+    let joiner = Self.record(1, release: release)
+    node.receiveFrame(WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)]), from: joiner.id)
+    #expect(node.frames == [WireSamples.bytes(of: .refused(.noCommonVersion))])
+    #expect(node.warnings == [.joinerTooOld(name: "n1", release: release)])
   }
 
-  @Test("a member of release 0.4 hears of all joiners by datagrams, and is no source of the list")
-  func olderMember() throws {
-    var node = LoneNode(name: "me", seed: 1)
-    let older = Self.record(99, release: "0.4.0", seniority: 2)
-    node.meet(older)
-    node.advance(by: .milliseconds(200))
-    #expect(try Self.admit(release: ShoalVersion.current, by: &node).allSatisfy { $0 == [FieldTag.update] })
-    node.advance(by: .milliseconds(100))
-    var announced: Set<NodeID> = []
-    for datagram in node.transmits {
-      PiggybackedUpdateScanner.forEachClaim(inDatagram: datagram.bytes.rawSpan) { claim, _ in announced.insert(claim.id)
-      }
-    }
-    #expect(announced.isSuperset(of: (0..<20).map { Self.record($0, release: "").id }))
+  @Test("a joiner stops when a seed of a release before 0.5 admits it", arguments: [nil, "0.3.0", "0.4.1", "0.5.0"])
+  func seedTooOld(release: String?) throws {
+    let seed = Self.record(1, release: release, seniority: 1)
+    var node = LoneNode(name: "late", seed: 1, seeds: [.endpoint(seed.endpoint)])
+    let (dialled, myself) = (node.answerDial(as: seed.id), node.engine.myself)
+    let granted = MemberRecord(
+      id: myself.id, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 1,
+      endpoint: myself.endpoint, name: "late", tags: [:], supersedes: nil)
+    node.deliver(
+      WireSamples.bytes(of: .admitted(version: 1), carrying: [.alive(granted), .alive(seed)]), on: try #require(dialled))
+    let isRefused = node.events.contains { if case .stopped(.refused(.noCommonVersion)) = $0 { true } else { false } }
+    let phase = node.engine.phase
+    #expect(isRefused == (release != "0.5.0"))
+    #expect(phase == (isRefused ? .stopped : .admitted))
   }
 
-  @Test("after a joiner of release 0.4, an open feed takes no more joiners, because that one would miss them")
-  func olderJoinerInFeed() throws {
+  @Test("joiners of later releases are admitted", arguments: ["0.5.0", "0.6.0", "0.40.0"])
+  func newEnough(release: String) throws {
     var node = LoneNode(name: "me", seed: 1)
-    _ = try Self.admit(release: ShoalVersion.current, by: &node)
-    _ = try Self.admit(release: "0.4.0", numbers: 20..<21, by: &node)
-    node.advance(by: .milliseconds(300))
-    #expect(try !Self.admit(release: ShoalVersion.current, numbers: 21..<22, by: &node)[0].contains(FieldTag.feed))
+    #expect(try Self.admit(release: release, by: &node).allSatisfy { $0.contains(FieldTag.feed) })
   }
 
   @Test("records are taken in bulk only from a link of a feed")

@@ -83,9 +83,9 @@ struct LoneNode: ~Copyable {
     receive(ack, from: sender)
   }
 
-  /// Answers the pings by which a newcomer's address is checked.
+  /// Pings this member as a newcomer does, and answers the ping by which its address is checked.
   mutating func answerCheck(as newcomer: NodeID) throws {
-    advance(by: .milliseconds(40))
+    receive(.ping, carrying: [], from: newcomer)
     guard let ping = transmits.last(where: { $0.receiver == newcomer })?.bytes else { return }
     try acknowledge(ping, from: newcomer)
   }

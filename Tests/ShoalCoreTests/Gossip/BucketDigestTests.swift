@@ -50,7 +50,7 @@ import Testing
     #expect(sent.isSuperset(of: Self.records.prefix(100).map(\.id)) && sent.count < 300)
   }
 
-  @Test("a member of release 0.3 sends no fine digest, and gets whole buckets")
+  @Test("a member that sends no fine digest gets whole buckets")
   func buckets() throws {
     let (frame, sent) = try repair { _ in [] }
     #expect(frame?.count == 1 + DigestBucketBitmap.byteCount)

@@ -5,19 +5,17 @@ import Testing
 @Suite struct AddressTests {
   private static let alice = MemberRecord(
     id: WireSamples.alice, incarnation: 1, seniority: 0, role: .member, versions: .current, salt: 7,
-    endpoint: Endpoint("10.0.0.5:7946")!, name: "alice", tags: [:], supersedes: nil)
+    endpoint: Endpoint("10.0.0.5:7946")!, name: "alice", tags: [:], supersedes: nil, release: ShoalVersion.current)
 
   /// Says hello, and returns the stream.
   private static func hello(
     _ record: MemberRecord, to node: inout LoneNode, from remote: String = "10.0.0.5:50000",
-    isAddressSeen: Bool = false,
-    answersChecks: Bool = true
+    isAddressSeen: Bool = false
   ) throws -> StreamID {
     let path = StreamEndpoints(remote: try #require(Endpoint(remote)), local: try #require(Endpoint("10.0.0.1:1")))
     let stream = node.openStream(from: record.id, path: path)
     node.clear()
     var hello = WireSamples.bytes(of: .hello(.current), carrying: [.alive(record)])
-    if answersChecks { hello.writeField(FieldTag.answersChecks) { _ in } }
     if isAddressSeen { hello.writeField(FieldTag.seenAddress) { _ in } }
     node.deliver(hello, on: stream)
     return stream
@@ -52,11 +50,11 @@ import Testing
     #expect(node.dialled.map(\.peer) == [Self.alice.id])
   }
 
-  @Test("a newcomer that is too busy to answer, or of an earlier version, is let in when its port is open")
+  @Test("a newcomer that is too busy to answer is let in when its port is open")
   func openPort() throws {
     for isAnotherProcess in [false, true] {
       var node = LoneNode(name: "me", seed: 1)
-      _ = try Self.hello(Self.alice, to: &node, answersChecks: false)
+      _ = try Self.hello(Self.alice, to: &node)
       node.advance(by: .seconds(1))
       let dial = try #require(node.dialled.last?.id)
       node.reachPort(of: dial)
@@ -64,14 +62,13 @@ import Testing
       node.advance(by: .seconds(3))
       let member = node.engine.member(Self.alice.id)
       #expect((member == nil) == isAnotherProcess)
-      #expect(!node.frames.contains { $0.first == FrameType.check.rawValue })
     }
   }
 
   @Test("a newcomer that has died during the check does not replace its own successor", arguments: [true, false])
   func successor(isRunning: Bool) throws {
     var node = LoneNode(name: "me", seed: 1)
-    _ = try Self.hello(Self.alice, to: &node, answersChecks: false)
+    _ = try Self.hello(Self.alice, to: &node)
     node.advance(by: .seconds(1))
     node.reachPort(of: try #require(node.dialled.last?.id))
     let successor = MemberRecord(

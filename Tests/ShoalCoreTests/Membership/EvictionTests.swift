@@ -3,7 +3,9 @@ import Testing
 
 /// Members that an operator evicts, and how they react.
 @Suite struct EvictionTests {
-  private static let alice = WireSamples.recordV6.with(salt: 4)
+  private static let alice = MemberRecord(
+    id: WireSamples.alice, incarnation: 1, seniority: 1, role: .member, versions: .current, salt: 4,
+    endpoint: WireSamples.recordV6.endpoint, name: "a6", tags: [:], supersedes: nil, release: ShoalVersion.current)
   private static var claim: MembershipUpdate.Claim { MembershipUpdate.Claim(id: WireSamples.alice, incarnation: 1) }
 
   /// The types of the datagrams that told a receiver of Alice's eviction.

@@ -7,7 +7,7 @@ struct MemberTableTests {
     MemberRecord(
       id: id(number), incarnation: 1, seniority: seniority ?? UInt64(number) + 2, role: .member, versions: .current,
       salt: UInt64(number), endpoint: Endpoint(v4: 0x0A01_0000 + UInt32(number), port: 7946),
-      name: name ?? "member-\(number)", tags: [:], supersedes: nil)
+      name: name ?? "member-\(number)", tags: [:], supersedes: nil, release: ShoalVersion.current)
   }
 
   private static func id(_ number: Int) -> NodeID {

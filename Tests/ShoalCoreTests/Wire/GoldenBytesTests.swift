@@ -58,7 +58,7 @@ struct GoldenBytesTests {
         + "0000000000000007" + "0000000000000009" + "0000000000000001" + "0000000000000007" + "0000000000000003"
         + "00000000000000ab")
     var reader = ByteReader(bytes.rawSpan)
-    let read = try LeaseRequest(from: &reader, commonLease: .seconds(3))
+    let read = try LeaseRequest(from: &reader)
     #expect(read == request)
   }
 

@@ -56,21 +56,6 @@ struct OtherVersionTests {
     #expect(try MembershipUpdate(from: bytes.rawSpan) == .left(WireSamples.claim, .left))
   }
 
-  @Test("a request for a lease by Shoal 0.1, which names neither its span nor the number of seats, is understood")
-  func firstLeaseRequest() throws {
-    var bytes: [UInt8] = []
-    bytes.write(300 as UInt64)
-    bytes.write(2 as UInt8)
-    bytes.write(4 as UInt32)
-    bytes.write(299 as UInt64)
-    bytes.write(2 as UInt8)
-    for name in [5, 7] as [UInt64] { bytes.write(name) }
-    var reader = ByteReader(bytes.rawSpan)
-    let request = try LeaseRequest(from: &reader, commonLease: .seconds(3))
-    let seats = VoterSet(change: 4, epoch: 299, names: [5, 7])
-    #expect(request == LeaseRequest(epoch: 300, isFirst: false, isHeld: true, leaseTime: .seconds(3), seats: seats))
-  }
-
   @Test("names of a later version in JSON count as the nearest known ones")
   func json() throws {
     let text = """

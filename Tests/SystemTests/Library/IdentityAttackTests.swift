@@ -94,7 +94,7 @@ struct IdentityAttackTests {
       let trust = try process("eve", .member)
       let record = MemberRecord(
         id: trust.own.nodeID, incarnation: 1, seniority: 0, role: .member, versions: .current, salt: 1,
-        endpoint: members[1].endpoint, name: "b", tags: [:], supersedes: nil
+        endpoint: members[1].endpoint, name: "b", tags: [:], supersedes: nil, release: ShoalVersion.current
       ).with(credential: trust.own.recordField)
       var hello: [UInt8] = []
       FrameHeader.hello(.current).write(to: &hello)

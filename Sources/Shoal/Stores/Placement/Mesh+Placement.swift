@@ -41,17 +41,14 @@ extension Mesh {
     case told(PartitionFacts)
     /// No asked member has answered.
     case unanswered
-    /// The members with placement run a release before 0.5, which does not answer the question.
-    case unknown
   }
 
   /// Asks up to two members with placement about the partitions; nil if this member knows them, or there are none.
   package func askForPartitions() async -> AskedPartitions? {
     let others = placement.isEnabled ? [] : members.filter(\.runsPlacement)
-    let answering = others.filter { !$0.record.predatesClusterUID }
-    for member in (answering.filter(\.isAvailable) + answering.filter { !$0.isAvailable }).prefix(2) {
+    for member in (others.filter(\.isAvailable) + others.filter { !$0.isAvailable }).prefix(2) {
       if let keys: PartitionFacts = await ask(.partitions, of: member) { return .told(keys) }
     }
-    return others.isEmpty ? nil : answering.isEmpty ? .unknown : .unanswered
+    return others.isEmpty ? nil : .unanswered
   }
 }
