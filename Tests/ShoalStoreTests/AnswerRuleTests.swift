@@ -6,7 +6,7 @@ import Testing
 /// Each answer depends on the write with version 2. A read by majority belongs to round 1.
 @Suite struct AnswerRuleTests {
   private struct Follower: FollowerEvidence {
-    let isHolder: Bool
+    let isComplete: Bool
     let isInSync: Bool
     let have: UInt64?
     let confirmedRound: UInt64
@@ -47,16 +47,16 @@ import Testing
     /// Whether a next owner finds the write among whichever replicas it hears: any `lag` + 1 complete ones, or a single
     /// one that is still being made.
     var isDurable: Bool {
-      let complete = followers.filter(\.isHolder).map(\.hasWrite) + [ownVersion == 2]
+      let complete = followers.filter(\.isComplete).map(\.hasWrite) + [ownVersion == 2]
       let lacking = complete.count { !$0 }
-      return lacking <= lag && lacking < complete.count && inSync.allSatisfy { $0.isHolder || $0.hasWrite }
+      return lacking <= lag && lacking < complete.count && inSync.allSatisfy { $0.isComplete || $0.hasWrite }
     }
 
     /// Whether no other owner can have served before the read began.
     var isFresh: Bool {
       if inSync.allSatisfy(\.grantsLease) { return true }
       let silent = inSync.filter { $0.confirmedRound == 0 }
-      return mode != .all && silent.count <= lag && silent.allSatisfy(\.isHolder)
+      return mode != .all && silent.count <= lag && silent.allSatisfy(\.isComplete)
     }
   }
 
@@ -64,12 +64,13 @@ import Testing
 
   private static let followers: [Follower] = {
     var all: [Follower] = []
-    for (isHolder, isInSync) in [(true, true), (false, true), (false, false)] {
-      for (have, round) in [(nil, 0), (1, 0), (1, 1), (2, 0), (2, 1)] as [(UInt64?, UInt64)] where isInSync || have == nil {
+    for (isComplete, isInSync) in [(true, true), (false, true), (false, false)] {
+      for (have, round) in [(nil, 0), (1, 0), (1, 1), (2, 0), (2, 1)] as [(UInt64?, UInt64)]
+      where isInSync || have == nil {
         for leaseEnd in [now, now + .nanoseconds(1)] {
           all += [false, true].map {
             Follower(
-              isHolder: isHolder, isInSync: isInSync, have: have, confirmedRound: round, leaseEnd: leaseEnd,
+              isComplete: isComplete, isInSync: isInSync, have: have, confirmedRound: round, leaseEnd: leaseEnd,
               isPrepared: $0)
           }
         }
@@ -82,7 +83,8 @@ import Testing
   private static func groups(upTo count: Int, from first: Int = 0) -> [[Follower]] {
     guard count > 0 else { return [[]] }
     return [[]]
-      + followers.indices[first...].flatMap { kind in groups(upTo: count - 1, from: kind).map { [followers[kind]] + $0 } }
+      + followers.indices[first...].flatMap { kind in groups(upTo: count - 1, from: kind).map { [followers[kind]] + $0 }
+      }
   }
 
   private static let cases: [Case] = groups(upTo: 3).flatMap { followers in

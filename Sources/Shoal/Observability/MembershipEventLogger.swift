@@ -150,7 +150,8 @@ final class MembershipEventLogger {
     case .streamsRestored: logger.notice("TCP works again")
     case .joinerTooOld(let name, let release):
       reporter.complain(
-        "rejected a node with a release before 0.5; upgrade it", ["name": "\(name)", "release": "\(release ?? "before 0.3")"])
+        "rejected a node with a release before 0.5; upgrade it",
+        ["name": "\(name)", "release": "\(release ?? "before 0.3")"])
     case .otherElection(let name, let election):
       reporter.complain(
         "rejected a node with a different election strategy; give all members the same one",

@@ -70,7 +70,8 @@ extension MeshError {
       self.init(.nameTaken, "the name \"\(name)\" is used by a live member; choose another, or stop that member first")
     case .noCommonVersion:
       self.init(
-        .noCommonVersion, "the cluster and this build have no protocol version in common; upgrade the older one, one release at a time")
+        .noCommonVersion,
+        "the cluster and this build have no protocol version in common; upgrade the older one, one release at a time")
     case .evicted:
       self.init(
         .refused, "\"\(name)\" was evicted by an operator before it had joined; start it again to join as a new process"

@@ -141,7 +141,9 @@ extension Dissemination {
     }
     gatheredRefutations.bytes += news.bytes.count - rest.bytes.count
     let bytes = gatheredRefutations.bytes
-    guard !records.isEmpty, isWorthFeed(bytes, in: context), openFeedIfWorthIt(forBytes: bytes, in: &context) else { return }
+    guard !records.isEmpty, isWorthFeed(bytes, in: context), openFeedIfWorthIt(forBytes: bytes, in: &context) else {
+      return
+    }
     news = rest
     for index in records { feed.append(index, at: context.now) }
   }

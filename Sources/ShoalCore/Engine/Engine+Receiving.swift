@@ -137,7 +137,8 @@ extension Engine {
   ///
   /// - Returns: the sender's slot; nil if the sender is no other member, or an update has stopped this member.
   @discardableResult
-  private mutating func takePiggyback(of datagram: Datagram, _ reader: inout ByteReader) throws(WireError) -> SlotIndex? {
+  private mutating func takePiggyback(of datagram: Datagram, _ reader: inout ByteReader) throws(WireError) -> SlotIndex?
+  {
     try takeUpdates(of: datagram, &reader)
     return noteSender(of: datagram)
   }

@@ -3,7 +3,7 @@ import ShoalCore
 
 /// The results of calls, kept while their callers may repeat them, so that a repeated call is carried out once.
 struct CallResults {
-  /// Maximum size of all kept replies together, in bytes: a member that gets a copy gets them in one message. Beyond
+  /// Maximum size of all kept replies together, in bytes: a member that gets a replica gets them in one message. Beyond
   /// it, the older half is dropped. A caller that still repeats its call then learns that its update was made, but not
   /// what it returned.
   private static let replyLimit = 1 << 20

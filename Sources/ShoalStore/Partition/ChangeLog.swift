@@ -1,13 +1,13 @@
 import DequeModule
 
-/// The latest changes of a partition: all that a copy may lack, and some before them.
+/// The latest changes of a partition: all that a replica may lack, and some before them.
 struct ChangeLog {
-  /// Number of changes that are kept although all copies have them, for readers that follow the changes. Beyond it, the
+  /// Number of changes that are kept although all replicas have them, for readers that follow the changes. Beyond it, the
   /// oldest is dropped.
   private static let usualCount = 128
 
   private var changes: Deque<(version: UInt64, key: EntryKey, bytes: Int)> = []
-  /// Number of changes at the start of `changes` that all copies have.
+  /// Number of changes at the start of `changes` that all replicas have.
   private var settledCount = 0
   /// The log has all changes after this version.
   private var start: UInt64
@@ -15,18 +15,18 @@ struct ChangeLog {
   /// - Parameter start: the version after which changes are remembered. Default: all are.
   init(after start: UInt64 = 0) { self.start = start }
 
-  /// Keys with changes that some copies may lack.
+  /// Keys with changes that some replicas may lack.
   var unsettledKeys: [EntryKey] { changes[settledCount...].map(\.key) }
 
-  /// Keys with changes up to a version that some copies lacked so far.
+  /// Keys with changes up to a version that some replicas lacked so far.
   func unsettledKeys(upTo version: UInt64) -> [EntryKey] {
     changes[settledCount...].prefix { $0.version <= version }.map(\.key)
   }
 
-  /// Number of changes that some copies may lack.
+  /// Number of changes that some replicas may lack.
   var unsettledCount: Int { changes.count - settledCount }
 
-  /// Size of the changes that some copies may lack, in bytes.
+  /// Size of the changes that some replicas may lack, in bytes.
   private(set) var unsettledBytes = 0
 
   /// - Parameter bytes: size of the key and its new value.
@@ -35,7 +35,7 @@ struct ChangeLog {
     unsettledBytes += bytes
   }
 
-  /// Notes that all copies have every change up to a version.
+  /// Notes that all replicas have every change up to a version.
   mutating func settle(_ version: UInt64) {
     while settledCount < changes.count, changes[settledCount].version <= version {
       unsettledBytes -= changes[settledCount].bytes

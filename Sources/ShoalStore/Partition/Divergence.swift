@@ -3,7 +3,7 @@ import ShoalCore
 /// The changes that an owner made on one side of a split, kept until they are merged into the remaining owner's
 /// entries.
 struct Divergence {
-  /// Longest time for which this member keeps its copy unchanged while the changes are merged.
+  /// Longest time for which this member keeps its replica unchanged while the changes are merged.
   private static let time = Duration.seconds(20)
 
   let partition: Int

@@ -1,6 +1,6 @@
 import ShoalCore
 
-/// What a member with a copy of a partition knows of the partition's owner, and until when it has promised to accept no
+/// What a member with a replica of a partition knows of the partition's owner, and until when it has promised to accept no
 /// other owner.
 struct FollowerState {
   /// Time for which this member accepts no other owner after it has applied changes from the present one. It is a
@@ -8,15 +8,15 @@ struct FollowerState {
   private static let promise = FollowerProgress.lease * 11 / 10
 
   /// The owner of the partition, according to the latest map that this member knows.
-  private(set) var leader: (version: PlacementMap.Version, id: NodeID)?
+  private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)?
   /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
-  private(set) var leaderEpoch: PlacementMap.Version?
+  private(set) var knownOwnerEpoch: PlacementMap.Version?
   /// Number of the session in which the owner sends patches (changed entries), chosen by this member; 0 for no session.
   private(set) var session: UInt64 = 0
   private var patches: UInt64 = 0
   /// Number of the message with the latest acknowledgement in this session.
   private var acknowledgement: UInt64?
-  /// Whether the partition's owner has sent all entries that this copy lacked when its present session with the owner
+  /// Whether the partition's owner has sent all entries that this replica lacked when its present session with the owner
   /// began.
   private(set) var isWhole = false
   /// Owners that may still rely on this member to accept no other owner, each until `end`.
@@ -28,15 +28,15 @@ struct FollowerState {
   ///
   /// - Returns: false when another member owns the partition by a later map.
   mutating func lead(as id: NodeID, since version: PlacementMap.Version) -> Bool {
-    if let leader, leader.version > version { return false }
-    leader = (version, id)
+    if let knownOwner, knownOwner.version > version { return false }
+    knownOwner = (version, id)
     return true
   }
 
   /// Accepts another owner, if a later map names it. Returns whether the owner has changed.
   mutating func follow(_ owner: NodeID, since version: PlacementMap.Version) -> Bool {
-    guard leader.map({ version > $0.version && owner != $0.id }) ?? true else { return false }
-    leader = (version, owner)
+    guard knownOwner.map({ version > $0.version && owner != $0.id }) ?? true else { return false }
+    knownOwner = (version, owner)
     // Patches (changed entries) of a former session may still be under way. Their sender may own the partition again.
     drop()
     return true
@@ -44,10 +44,10 @@ struct FollowerState {
 
   /// Whether a member that acts as the owner is the latest owner known here.
   func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version) -> Bool {
-    leader.map { ownerEpoch > $0.version || owner == $0.id } ?? true
+    knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true
   }
 
-  mutating func noteOwnerEpoch(_ ownerEpoch: PlacementMap.Version) { leaderEpoch = ownerEpoch }
+  mutating func noteOwnerEpoch(_ ownerEpoch: PlacementMap.Version) { knownOwnerEpoch = ownerEpoch }
 
   // MARK: Patches, in which the owner sends changed entries
 
@@ -58,7 +58,7 @@ struct FollowerState {
   mutating func drop() { (session, isWhole) = (0, false) }
 
   func takes(_ patch: ReplicationBatch, from sender: NodeID) -> Bool {
-    leader?.id == sender && session == patch.session
+    knownOwner?.id == sender && session == patch.session
   }
 
   /// Counts a patch, a message with changed entries from the owner. Returns false when an earlier patch is missing.
@@ -94,7 +94,7 @@ struct FollowerState {
   func isBound(besides id: NodeID, at now: Duration) -> Bool { promises.contains { $0.to != id && $0.end > now } }
 }
 
-/// What a member does with its copy of a partition that another member owns.
+/// What a member does with its replica of a partition that another member owns.
 extension LocalReplica {
   /// Time for which repeated calls are refused after this member has lost the results of calls: they may have been
   /// carried out before.
@@ -103,12 +103,12 @@ extension LocalReplica {
   /// Answers the calls that a follower can answer, and refuses all others.
   mutating func serveAsFollower(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {
     let verdict = StoreVerdict(sending: call.sending)
-    let isFromOwner = holder.leader?.id == caller && holder.session != 0
+    let isFromOwner = following.knownOwner?.id == caller && following.session != 0
     if case .list(let position, waits: false) = call.operation, call.key == "", !call.needsOwner, isFromOwner {
       // A new owner with an older replica fetches this member's entries. They do not change meanwhile.
       let page = replica.page(of: call.key, after: position, at: context.now, withEnded: true)
       context.answer(call.number, of: caller, .listed(page), .ofAll)
-    } else if call.operation == .getNearest, holder.isWhole, isListedAsComplete(in: context) {
+    } else if call.operation == .getNearest, following.isWhole, isListedAsComplete(in: context) {
       let entry = living(call.key, at: context.now)?.leaving(at: context.now)
       context.answer(call.number, of: caller, .found(entry), verdict)
     } else {
@@ -118,33 +118,33 @@ extension LocalReplica {
 
   /// Reports to the owner which writes this member has.
   mutating func tellState(in context: inout StoreContext) {
-    guard let leader = holder.leader, let ownerEpoch = holder.leaderEpoch else { return }
+    guard let knownOwner = following.knownOwner, let ownerEpoch = following.knownOwnerEpoch else { return }
     // Entries on this disk stay until they are merged into the owner's, and the owner may replace them all once it gets
-    // this report. Members that have a copy according to the map cannot wait: the owner needs them before it accepts any
+    // this report. Members that have a replica according to the map cannot wait: the owner needs them before it accepts any
     // changes.
     let awaitsMerge = context.isOnDisk && isMerging(at: context.now)
     guard !awaitsMerge || isListedAsComplete(in: context) else { return }
-    holder.begin(session: context.drawSession())
+    following.begin(session: context.drawSession())
     replica.endNaming()
     let position = replica.position
     let state = ReplicaStatus(
-      partition: number, ownerEpoch: ownerEpoch, session: holder.session, settled: position.settled,
+      partition: number, ownerEpoch: ownerEpoch, session: following.session, settled: position.settled,
       lineage: position.ownerEpoch,
       last: replica.last, changed: position.changed,
       history: records.hasGaps && replica.reach == nil ? nil : replica.lineage,
       sample: records.restoredTTLs.sample(at: context.now),
       answered: replica.reach.map { ($0, replica.isForgetful(at: context.now), replica.results.all) })
-    context.send(.state(state), to: leader.id)
+    context.send(.state(state), to: knownOwner.id)
   }
 
   /// Reports to the owner now that it has taken this member's changes, or has had enough time to.
   mutating func endMerging(in context: inout StoreContext) {
-    if holder.session == 0 { tellState(in: &context) }
+    if following.session == 0 { tellState(in: &context) }
   }
 
   mutating func apply(_ patch: ReplicationBatch, from sender: NodeID, in context: inout StoreContext) {
-    guard holder.takes(patch, from: sender) else { return }
-    guard holder.count(patch) else {
+    guard following.takes(patch, from: sender) else { return }
+    guard following.count(patch) else {
       beginGaps(in: &context)
       return tellState(in: &context)
     }
@@ -161,35 +161,35 @@ extension LocalReplica {
     for (version, origin) in patch.origins where patch.entries.contains(where: { $1?.version == version }) {
       replica.noteOrigin(origin, of: version)
     }
-    // The patch (changed entries) that completes this copy carries the results of all calls that the owner knows. Other
+    // The patch (changed entries) that completes this replica carries the results of all calls that the owner knows. Other
     // results are dropped: their calls were not carried out, and may be repeated.
-    if patch.isWhole, !holder.isWhole {
+    if patch.isWhole, !following.isWhole {
       replica.forgetResults(until: patch.isForgetful ? context.now + Self.memoryOfCalls : nil)
-      replica.keepResults(since: holder.leaderEpoch)
+      replica.keepResults(since: following.knownOwnerEpoch)
     }
     for note in patch.notes { replica.note(note) }
     replica.extendReach(by: patch)
     if patch.isWhole, replica.isNaming {
       removeUnnamed(in: &context)
       replica.become(
-        copyOf: patch.lineage ?? Lineage(), settled: patch.settled,
+        replicaOf: patch.lineage ?? Lineage(), settled: patch.settled,
         forgotten: patch.forgotten ?? patch.settled)
     }
     if patch.isWhole {
       if let lineage = patch.lineage { replica.follow(lineage) }
-      // Only a complete copy has all changes up to this version: others may lack older ones.
+      // Only a complete replica has all changes up to this version: others may lack older ones.
       replica.settle(patch.settled)
       records.confirm()
       correctLives(bySample: patch.sampleRest, in: &context)
     }
     if patch.lineage != nil { keepState(in: &context) } else { records.noteState(isOutdated: true) }
-    holder.confirm(patch, from: sender, at: context.now)
-    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this copy.
+    following.confirm(patch, from: sender, at: context.now)
+    // An owner of Shoal 0.3, which has no disk in the map, ignores the `MajoritySet`. So it has to wait for this replica.
     let isPrepared = replica.reach?.isExact == true && (!context.hasQuorum || context.map.disks[sender] != nil)
-    holder.acknowledge(patch, isPrepared: isPrepared, to: sender, in: &context.node)
+    following.acknowledge(patch, isPrepared: isPrepared, to: sender, in: &context.node)
   }
 
-  /// Notes that this copy lacks entries, and how far it went before. After a loss of power the copy that goes furthest
+  /// Notes that this replica lacks entries, and how far it went before. After a loss of power the replica that goes furthest
   /// counts, and this one may be stopped before it is whole again.
   private mutating func beginGaps(in context: inout StoreContext) {
     let wasWhole = records.isUnconfirmed || context.hasQuorum && replica.lineage != Lineage()

@@ -83,7 +83,7 @@ struct LocalPartition {
     // This member is to fetch the partition again. It had lost the partition for a while, perhaps unnoticed, so its
     // replica may be old. So may entries that are still on their way, which must not complete the new replica.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
-    if isAskedAnew, local.holder.session != 0 { local.tellState(in: &context) }
+    if isAskedAnew, local.following.session != 0 { local.tellState(in: &context) }
     let keepers = place.keepers
     let isNamed =
       keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
@@ -95,16 +95,16 @@ struct LocalPartition {
 
   /// Follows a member that says that it is the owner, and reports to it which writes this member has.
   mutating func open(by sender: NodeID, ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
-    guard local.holder.believes(sender, ownerEpoch: ownerEpoch) else { return }
+    guard local.following.believes(sender, ownerEpoch: ownerEpoch) else { return }
     follow(sender, since: ownerEpoch, in: &context)
-    local.holder.noteOwnerEpoch(ownerEpoch)
+    local.following.noteOwnerEpoch(ownerEpoch)
     local.tellState(in: &context)
   }
 
   /// Makes this member the owner, unless it knows of an owner from a later map.
   private mutating func becomeOwner(in context: inout StoreContext) {
     let version = context.map.version
-    guard local.holder.lead(as: context.nodeID, since: version) else { return }
+    guard local.following.lead(as: context.nodeID, since: version) else { return }
     owner = PartitionOwner(since: version, comparison: beginComparison(in: &context))
     local.records.noteOrigin(isRestored: false)
     local.replica.endNaming()
@@ -132,7 +132,7 @@ struct LocalPartition {
 
   /// Accepts another member as the partition's owner, from a version of the partition map on.
   private mutating func follow(_ next: NodeID, since version: PlacementMap.Version, in context: inout StoreContext) {
-    guard local.holder.follow(next, since: version) else { return }
+    guard local.following.follow(next, since: version) else { return }
     if local.records.isRestored || owner == nil && local.predatesLoss(in: context) {
       local.records.noteOrigin(isRestored: false)
       local.keepChanges(in: &context) { _ in true }

@@ -6,13 +6,13 @@ import ShoalCore
 /// that may have been acknowledged, and that the owner's history does not contain, are set aside first.
 ///
 /// ```
-/// the map no longer names this member ─▶ compare (history) ─▶ owner: answers when all its holders have everything
+/// the map no longer names this member ─▶ compare (history) ─▶ owner: answers when all its replicas have everything
 ///                                        set aside what is missing, drop ◀─ last version in common
 /// ```
 extension LocalReplica {
   /// State of a replica that the partition map no longer needs.
   enum Surplus: Equatable {
-    /// The owner is asked as soon as the partition has all its copies.
+    /// The owner is asked as soon as the partition has all its replicas.
     case kept
     /// The owner was asked, in a call that has this ticket as its key.
     case asked(ticket: EntryKey)
@@ -54,7 +54,7 @@ extension LocalReplica {
   /// last ones look the same after another member's disk was restored. They are kept as doubtful.
   private mutating func setAside(after common: UInt64, in context: inout StoreContext) {
     guard context.hasQuorum, common < replica.last, replica.lineage != Lineage() else { return }
-    // Entries beyond the reach of a copy with gaps have come from a later owner.
+    // Entries beyond the reach of a replica with gaps have come from a later owner.
     let (now, end) = (context.now, records.hasGaps ? replica.reach?.version ?? replica.last : replica.last)
     let missing = replica.entries.filter { _, entry in
       entry.version > common && entry.version <= end && entry.lives(at: now) && !entry.traits.contains(.isEvictable)
@@ -70,14 +70,14 @@ extension LocalReplica {
     context.map.partitions[number].lostAt.map { replica.lineage.ownerEpoch <= $0 } ?? false
   }
 
-  /// Drops this member's copy of a partition that belongs to other members now. Patches that are still on their way are
+  /// Drops this member's replica of a partition that belongs to other members now. Patches that are still on their way are
   /// ignored: they belong to an old session.
   private mutating func drop(in context: inout StoreContext) {
     surplus = nil
-    guard holder.session != 0 || replica.last > 0 || replica.lineage != Lineage() else { return }
+    guard following.session != 0 || replica.last > 0 || replica.lineage != Lineage() else { return }
     eraseRecords(in: &context)
     replica = PartitionReplica()
-    holder.drop()
+    following.drop()
     records.drop()
   }
 }

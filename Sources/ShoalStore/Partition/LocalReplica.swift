@@ -6,7 +6,7 @@ struct LocalReplica {
   /// The number of the partition.
   let number: Int
   var replica = PartitionReplica()
-  var holder = FollowerState()
+  var following = FollowerState()
   var records = PartitionDiskState()
   /// Latest time until which this member keeps its replica while the writes in it are merged into the next owner's
   /// entries; nil without a merge.

@@ -10,7 +10,7 @@ struct PartitionDiskState {
   private(set) var isOutdated = false
   /// Whether the entries were restored from disk, and no owner of the partition has become known since.
   private(set) var isRestored = false
-  /// Whether this copy may lack entries, because another member has not sent all of them yet.
+  /// Whether this replica may lack entries, because another member has not sent all of them yet.
   private(set) var hasGaps = false
   /// Whether the entries were restored from disk, and were not confirmed as the latest since.
   private(set) var isUnconfirmed = false
@@ -63,11 +63,11 @@ struct PartitionDiskState {
   }
 }
 
-/// How entries survive restarts: each member with a copy keeps them as records, and confirms a change when it is on
+/// How entries survive restarts: each member with a replica keeps them as records, and confirms a change when it is on
 /// disk.
 ///
 /// ```
-/// partition, 0        ─▶ state: the version that all copies have, the history of owners, and what may be missing
+/// partition, 0        ─▶ state: the version that all replicas have, the history of owners, and what may be missing
 /// partition, 1, key   ─▶ entry
 /// ```
 extension LocalReplica {
@@ -111,7 +111,7 @@ extension LocalReplica {
     records.removeAll()
   }
 
-  /// Writes to disk that this copy lacks entries: after a restart, this member may have to go on alone.
+  /// Writes to disk that this replica lacks entries: after a restart, this member may have to go on alone.
   mutating func noteGaps(in context: inout StoreContext) {
     guard !records.hasGaps else { return }
     records.noteGaps()

@@ -1,15 +1,15 @@
 import ShoalCore
 
-/// One member's copy of the entries of a partition.
+/// One member's replica of the entries of a partition.
 ///
-/// Versions rise with each change, and every change up to `settled` is on all copies in sync. A copy that was away
+/// Versions rise with each change, and every change up to `settled` is on all replicas in sync. A replica that was away
 /// therefore lacks only changes after its own `settled`. It also needs the entries that it has changed itself after
 /// that version.
 struct PartitionReplica {
   private(set) var entries: [EntryKey: StoredEntry] = [:]
-  /// The version of the latest change in this copy. Later changes get higher versions.
+  /// The version of the latest change in this replica. Later changes get higher versions.
   private(set) var last: UInt64 = 0
-  /// All copies in sync have every change up to this version.
+  /// All replicas in sync have every change up to this version.
   private(set) var settled: UInt64 = 0
   private(set) var lineage = Lineage()
   private var log = ChangeLog()
@@ -18,18 +18,18 @@ struct PartitionReplica {
   /// Approximate size of all entries in bytes.
   private(set) var byteCount = 0
   private(set) var results = CallResults()
-  /// While another member sends all of its entries, the keys in this copy that it has not sent yet; nil at other times.
+  /// While another member sends all of its entries, the keys in this replica that it has not sent yet; nil at other times.
   /// Their entries are removed only at the end, since this member may have to go on alone before.
   private var unnamed: Set<EntryKey>?
   /// Set after results of calls were lost. Repeated calls are refused until `end`, unless their first attempt was made
   /// under the partition map `knownSince` or a later one.
   private var lostResults: (end: Duration, knownSince: PlacementMap.Version?)?
   /// Earlier values of entries that this member has changed as the owner, oldest first. They are kept only without a
-  /// quorum, and until all copies have the latest change.
+  /// quorum, and until all replicas have the latest change.
   private var former: [EntryKey: [StoredEntry]] = [:]
   /// Entries that were merged after a split: the version of each, and the version that its change had on the other side.
   private(set) var origins: [UInt64: UInt64] = [:]
-  /// How far this copy goes. Nil unless the owner answers some changes when a majority of the copies has them.
+  /// How far this replica goes. Nil unless the owner answers some changes when a majority of the replicas has them.
   private(set) var reach: LogPosition?
   /// Built for the second page of a long list, and dropped when a reader reaches the index's end.
   private var index: VersionIndex?
@@ -42,18 +42,18 @@ struct PartitionReplica {
     log = ChangeLog(after: settled)
   }
 
-  /// How far this copy goes in the partition's history.
+  /// How far this replica goes in the partition's history.
   ///
-  /// - Parameter hasGaps: whether this copy may lack entries. Its latest changes then do not count.
+  /// - Parameter hasGaps: whether this replica may lack entries. Its latest changes then do not count.
   func place(hasGaps: Bool) -> Lineage.Place {
     lineage.place(of: reach?.version ?? (hasGaps ? settled : last))
   }
 
-  /// The latest version that this copy knows. It is above `last` after a term without changes, since a term's first
+  /// The latest version that this replica knows. It is above `last` after a term without changes, since a term's first
   /// version belongs to no change.
   var end: UInt64 { max(last, settled) }
 
-  /// What a new owner has to know: the version that all copies have, the owner's term in which it was assigned, and the
+  /// What a new owner has to know: the version that all replicas have, the owner's term in which it was assigned, and the
   /// keys that have changed since.
   var position: (settled: UInt64, ownerEpoch: PlacementMap.Version, changed: [EntryKey]) {
     (settled, lineage.ownerEpoch(of: settled), log.unsettledKeys)
@@ -94,7 +94,7 @@ struct PartitionReplica {
   }
 
   /// Takes over the history of another replica, which has every entry that is here now.
-  mutating func become(copyOf lineage: Lineage, settled: UInt64, forgotten: UInt64) {
+  mutating func become(replicaOf lineage: Lineage, settled: UInt64, forgotten: UInt64) {
     (self.lineage, self.settled, self.forgotten) = (lineage, settled, forgotten)
     log = ChangeLog(after: settled)
     let later = entries.filter { $1.version > settled }.sorted { $0.value.version < $1.value.version }
@@ -114,19 +114,19 @@ struct PartitionReplica {
 
   func isForgetful(at now: Duration) -> Bool { lostResults.map { now < $0.end } ?? false }
 
-  /// Whether an earlier attempt of a change may have been carried out, although this copy has no result of it.
+  /// Whether an earlier attempt of a change may have been carried out, although this replica has no result of it.
   func mayHaveForgotten(_ call: StoreCall, at now: Duration) -> Bool {
     guard call.isRepeated, call.operation.isChange, isForgetful(at: now) else { return false }
     guard let first = call.firstMap, let knownSince = lostResults?.knownSince else { return true }
     return first < knownSince
   }
 
-  /// Notes that this copy gets the result of each call of an owner's term, which began with this partition map.
+  /// Notes that this replica gets the result of each call of an owner's term, which began with this partition map.
   mutating func keepResults(since ownerEpoch: PlacementMap.Version?) {
     if lostResults?.knownSince == nil { lostResults?.knownSince = ownerEpoch }
   }
 
-  /// Refuses repeated calls for a while, since this copy has changes without the results of their calls. Known results
+  /// Refuses repeated calls for a while, since this replica has changes without the results of their calls. Known results
   /// stay.
   mutating func refuseRepeatedCalls(until end: Duration) { lostResults = (end, nil) }
 
@@ -146,7 +146,7 @@ struct PartitionReplica {
 
   // MARK: Changes on one side of a split
 
-  /// Maximum number of earlier values of one entry. Beyond it, no more are kept until all copies have caught up.
+  /// Maximum number of earlier values of one entry. Beyond it, no more are kept until all replicas have caught up.
   private static let formerLimit = 64
 
   /// Keeps the present value of an entry that is about to change. A split may end before the change is confirmed, and
@@ -181,27 +181,27 @@ struct PartitionReplica {
     return confirmed
   }
 
-  // MARK: Changes that are answered when a majority of the copies has them
+  // MARK: Changes that are answered when a majority of the replicas has them
 
-  /// Number of changes that some copies may lack, and their size.
+  /// Number of changes that some replicas may lack, and their size.
   var unsettled: (count: Int, bytes: Int) { (log.unsettledCount, log.unsettledBytes) }
 
-  /// Notes that this member, as the owner, answers some changes when a majority of the copies has them.
+  /// Notes that this member, as the owner, answers some changes when a majority of the replicas has them.
   mutating func beginMajorityAnswers() { reach = reach ?? LogPosition(version: end) }
 
-  /// Notes that this copy has all changes up to the latest version that it knows, and no part of later ones.
+  /// Notes that this replica has all changes up to the latest version that it knows, and no part of later ones.
   mutating func completeReach() { if reach != nil { reach = LogPosition(version: end) } }
 
-  /// Notes that this copy has some later changes, but not yet all that it lacks.
+  /// Notes that this replica has some later changes, but not yet all that it lacks.
   mutating func breakReach() { reach = reach.map { LogPosition(version: $0.version, isExact: false) } }
 
-  /// Notes how far this copy goes before it takes over later changes from another member.
+  /// Notes how far this replica goes before it takes over later changes from another member.
   mutating func beginReach(at version: UInt64) { reach = reach ?? LogPosition(version: version) }
 
-  /// Forgets how far this copy goes, until its owner answers changes when a majority of the copies has them.
+  /// Forgets how far this replica goes, until its owner answers changes when a majority of the replicas has them.
   mutating func endReach() { reach = nil }
 
-  /// Notes how far this copy goes after changed entries from the owner were applied.
+  /// Notes how far this replica goes after changed entries from the owner were applied.
   mutating func extendReach(by patch: ReplicationBatch) {
     guard patch.isWhole else { return breakReach() }
     reach = patch.last.map { LogPosition(version: $0) }
@@ -212,7 +212,7 @@ struct PartitionReplica {
 
   /// Begins the term of another owner.
   ///
-  /// - Parameter complete: the version up to which this copy has all changes; nil when it lacks none that count.
+  /// - Parameter complete: the version up to which this replica has all changes; nil when it lacks none that count.
   mutating func begin(_ ownerEpoch: PlacementMap.Version, after complete: UInt64? = nil) {
     lineage.begin(ownerEpoch, after: complete ?? end)
   }
@@ -226,9 +226,9 @@ struct PartitionReplica {
     forgotten = max(forgotten, entry.version)
   }
 
-  /// The keys of entries that another copy lacks or has in another version, sorted.
+  /// The keys of entries that another replica lacks or has in another version, sorted.
   ///
-  /// - Returns: all keys with `isReset`, when the other copy was away for too long or on another side of a split.
+  /// - Returns: all keys with `isReset`, when the other replica was away for too long or on another side of a split.
   func missing(at state: ReplicaStatus) -> (keys: [EntryKey], isReset: Bool) {
     guard state.settled >= forgotten, lineage.contains(state.settled, of: state.lineage) else {
       return (entries.keys.sorted(), true)
@@ -262,7 +262,7 @@ struct PartitionReplica {
 
   // MARK: Listing changed entries page by page
 
-  /// The next entries that have changed after a position. Callers may get the page once all copies have every change up
+  /// The next entries that have changed after a position. Callers may get the page once all replicas have every change up
   /// to the page's own position.
   ///
   /// - Parameter hasEnded: whether to include entries whose time is over, but which the owner has not removed yet. Then

@@ -2,7 +2,7 @@ import ShoalCore
 
 /// Entries from disk whose expiry times were computed from this machine's clock when the process started.
 ///
-/// That clock may be wrong by hours until the machine gets the right time. Other members have copies of these entries.
+/// That clock may be wrong by hours until the machine gets the right time. Other members have replicas of these entries.
 /// The remaining lifetime of one entry there serves to correct all expiry times.
 struct RestoredTTLs {
   /// Differences between clocks up to this are ignored, since messages take time.

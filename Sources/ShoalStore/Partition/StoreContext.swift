@@ -8,7 +8,7 @@ struct StoreContext {
   let settings: StoreSettings
   /// The partition map in force.
   private(set) var map: PlacementMap
-  /// Until when to expect a new partition map that keeps more copies of each partition than the present one, since a
+  /// Until when to expect a new partition map that keeps more replicas of each partition than the present one, since a
   /// member has joined.
   private var awaitsMapUntil = Duration.zero
   var ownerLease = OwnerLease()
@@ -66,7 +66,7 @@ struct StoreContext {
   // MARK: Methods that partitions call
 
   /// Sends a message to another member. A message that reports what this member has waits until that is on its disk.
-  /// Answers and patches do not wait for it: answers have waited already, and copies write changes at the same time as
+  /// Answers and patches do not wait for it: answers have waited already, and replicas write changes at the same time as
   /// their owner. Only answers, and the messages of `FollowerState.acknowledge`, overtake the patches that are gathered.
   mutating func send(_ message: StoreMessage, to member: NodeID) {
     switch message {
@@ -105,9 +105,11 @@ struct StoreContext {
   }
 
   /// Gives up the parts that a member has ignored, and returns whether `CatchUpWindow` has room for another one.
-  mutating func makeRoomForPart(to member: NodeID, isForHolder: Bool) -> Bool {
-    while let part = parts.blockingPart(to: member, isForHolder: isForHolder) {
-      guard now > part.sentAt + FollowerProgress.lease, checkHandled(member, allSentBy: part.sentAt) else { return false }
+  mutating func makeRoomForPart(to member: NodeID, isComplete: Bool) -> Bool {
+    while let part = parts.blockingPart(to: member, isComplete: isComplete) {
+      guard now > part.sentAt + FollowerProgress.lease, checkHandled(member, allSentBy: part.sentAt) else {
+        return false
+      }
       parts.end(part.partition, at: member)
     }
     return true
@@ -172,7 +174,7 @@ struct StoreContext {
 
 /// Settings of a member's stores, which stay the same while it runs.
 struct StoreSettings {
-  /// Fewest members that must have a change before it is confirmed to the caller. A partition map with fewer copies
+  /// Fewest members that must have a change before it is confirmed to the caller. A partition map with fewer replicas
   /// lowers this number.
   static let leastCopies = 2
   /// Interval at which the stores check again whether waiting work can go on.
@@ -210,7 +212,7 @@ struct DeferredPartitionWork {
 
 /// A member's permission to answer as an owner. With a quorum, the coordinator has to renew it again and again.
 struct OwnerLease {
-  /// Time for which an owner goes on without hearing from the coordinator, with a quorum. A partition whose copies are
+  /// Time for which an owner goes on without hearing from the coordinator, with a quorum. A partition whose replicas are
   /// all away starts anew only later, since their members may have served it until then on another side of a split. The
   /// time is longer than a coordinator can stall without being declared dead.
   static let span = Duration.seconds(12)

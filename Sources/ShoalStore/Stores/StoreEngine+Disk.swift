@@ -45,7 +45,9 @@ extension StoreEngine {
     records.drain { key, record in
       do throws(WireError) {
         guard let (number, key, entry) = try read(record, under: key) else { return }
-        guard entry.version <= partitions[number].local.replica.settled else { return unsettled.append((number, key, entry)) }
+        guard entry.version <= partitions[number].local.replica.settled else {
+          return unsettled.append((number, key, entry))
+        }
         at(number) { $0.local.restore(entry, for: key, in: &$1) }
       } catch { isSound = false }
     }

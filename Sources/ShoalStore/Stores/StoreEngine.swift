@@ -17,7 +17,7 @@ package struct StoreEngine {
   private var unreached: Set<NodeID> = []
   /// When this member last reported to the coordinator that it runs.
   private var reportedAt = Duration.zero - OwnerLease.span
-  /// When this member last looked for replicas to drop, and for copies that do not know of acknowledged changes.
+  /// When this member last looked for replicas to drop, and for replicas that do not know of acknowledged changes.
   private var tidiedAt = Duration.zero
   /// When `sweepCallers` last ran, and the unknown callers that it found.
   private var sweep = (time: Duration.zero, strangers: Set<NodeID>())
@@ -58,11 +58,12 @@ package struct StoreEngine {
     return min(due, context.nextDeadline ?? due)
   }
 
-  /// Whether this member has all entries of a partition that it copies from another member. Without a source, it uses
+  /// Whether this member has all entries of a partition that it replicas from another member. Without a source, it uses
   /// the entries on its own disk.
   package func isComplete(_ partition: Int, from source: NodeID?) -> Bool {
     guard let source else { return !lacksRecords(of: partition) }
-    return partitions[partition].local.holder.isWhole && partitions[partition].local.holder.leader?.id == source
+    return partitions[partition].local.following.isWhole
+      && partitions[partition].local.following.knownOwner?.id == source
   }
 
   /// The first invariant of `PartitionOwner` that a partition breaks; nil if all hold.
@@ -178,7 +179,7 @@ package struct StoreEngine {
 
   // MARK: New partition maps
 
-  /// Expects a partition map with more copies of each partition for a while, since a member has joined.
+  /// Expects a partition map with more replicas of each partition for a while, since a member has joined.
   mutating func awaitMap(until end: Duration) { context.awaitMap(until: end) }
 
   /// Takes over the roles that a new partition map gives this member.
@@ -261,7 +262,7 @@ package struct StoreEngine {
       at(known: partition) { $0.confirm(number, session: session, isPrepared: isPrepared, by: sender, in: &$1) }
     case .release(let partition):
       at(known: partition) {
-        $0.local.holder.release(by: sender)
+        $0.local.following.release(by: sender)
         $0.settle(in: &$1)
       }
     case .permit(let time):
@@ -289,7 +290,7 @@ package struct StoreEngine {
     context.parts.forget(caller)
   }
 
-  /// Drops the results of calls from members that were unknown both now and at the previous sweep. A copy of a partition
+  /// Drops the results of calls from members that were unknown both now and at the previous sweep. A replica of a partition
   /// brings results of members that this one has never met, or has forgotten.
   mutating func sweepCallers(at now: Duration, isKnown: (NodeID) -> Bool) {
     guard now >= sweep.time + Self.sweepInterval else { return }
@@ -367,7 +368,9 @@ package struct StoreEngine {
     keepStates()
     if context.now >= tidiedAt + .seconds(1) {
       tidiedAt = context.now
-      for number in partitions.indices where partitions[number].local.surplus == .kept { at(number) { $0.local.retire(in: &$1) } }
+      for number in partitions.indices where partitions[number].local.surplus == .kept {
+        at(number) { $0.local.retire(in: &$1) }
+      }
       for number in ownedPartitions { asOwner(of: number) { $0.tellSettled($1, in: &$2) } }
     }
     askUnreached()
@@ -386,7 +389,8 @@ package struct StoreEngine {
   /// Continues the work of partitions that had to wait until changes were on disk.
   private mutating func noteWritten() {
     guard context.isOnDisk else { return }
-    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isEmpty {
+    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isEmpty
+    {
       at(number) { $0.settle(in: &$1) }
     }
   }

@@ -54,7 +54,8 @@ package struct SettingChange: Sendable {
     }
   }
 
-  private static func change<Value: SettingValue>(_ path: ProtocolSetting.Path<Value>, to text: String) throws -> Change {
+  private static func change<Value: SettingValue>(_ path: ProtocolSetting.Path<Value>, to text: String) throws -> Change
+  {
     let value = try Value.read(text)
     return { $0[keyPath: path] = value }
   }

@@ -1,7 +1,7 @@
 /// What an owner knows of one follower when it decides on an answer.
 package protocol FollowerEvidence {
   /// Whether the partition map lists the follower's replica as complete. Otherwise the replica is still being made.
-  var isHolder: Bool { get }
+  var isComplete: Bool { get }
   /// Whether the follower counts for answers: its replica is complete, or the map may list it so at any moment.
   var isInSync: Bool { get }
   /// The follower has every write up to this version; nil before it has confirmed that it has all entries.
@@ -117,8 +117,8 @@ package struct AnswerRule {
   private static func reached<Follower: FollowerEvidence>(
     by followers: [Follower], own: UInt64, lag: Int, value: (Follower) -> UInt64
   ) -> UInt64 {
-    let complete = (followers.filter(\.isHolder).map(value) + [own]).sorted()
+    let complete = (followers.filter(\.isComplete).map(value) + [own]).sorted()
     let byEnough = complete[min(lag, complete.count - 1)]
-    return followers.filter { !$0.isHolder }.reduce(byEnough) { min($0, value($1)) }
+    return followers.filter { !$0.isComplete }.reduce(byEnough) { min($0, value($1)) }
   }
 }

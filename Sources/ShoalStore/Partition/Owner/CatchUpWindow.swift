@@ -6,8 +6,8 @@ struct CatchUpWindow {
   struct Part {
     let partition: Int
     let receiver: NodeID
-    /// Whether the receiver is a holder, for which calls wait. New copies have a window of their own.
-    let isForHolder: Bool
+    /// Whether the receiver has a complete replica, for which calls wait. New replicas have a window of their own.
+    let isComplete: Bool
     let byteCount: Int
     let sentAt: Duration
   }
@@ -19,8 +19,8 @@ struct CatchUpWindow {
   private var parts: [Part] = []
 
   /// The oldest part of a full window; nil while the window has room.
-  func blockingPart(to receiver: NodeID, isForHolder: Bool) -> Part? {
-    let own = parts.filter { $0.receiver == receiver && $0.isForHolder == isForHolder }
+  func blockingPart(to receiver: NodeID, isComplete: Bool) -> Part? {
+    let own = parts.filter { $0.receiver == receiver && $0.isComplete == isComplete }
     return own.reduce(0) { $0 + $1.byteCount } >= Self.byteLimit ? own.first : nil
   }
 

@@ -5,10 +5,10 @@ import ShoalCore
 /// After all members have stopped, any of them may return with an older disk than the others: a backup, or a copy of
 /// its machine. The latest disk wins.
 ///
-/// Copies in memory are compared in this way as well, where the former owner has answered changes that only a majority
-/// of the copies had; see `LogPosition`.
+/// Replicas in memory are compared in this way as well, where the former owner has answered changes that only a majority
+/// of the replicas had; see `LogPosition`.
 struct DiskComparison {
-  /// Longest wait for reports of members whose copies the owner can do without. They may still be starting.
+  /// Longest wait for reports of members whose replicas the owner can do without. They may still be starting.
   private static let patience = Duration.seconds(5)
   /// Longest wait for the report of a former replica whose member is living. Its connection may be slow, but it may
   /// also have restarted without stores.
@@ -16,22 +16,22 @@ struct DiskComparison {
   /// Timeout of a request for another member's entries.
   static let fetchTime = Duration.seconds(5)
 
-  /// Longest wait for the report of a member that has no copy according to the partition map, after it was first asked.
+  /// Longest wait for the report of a member that has no replica according to the partition map, after it was first asked.
   /// It may keep no entries at all.
   private static let patienceWithWitnesses = Duration.seconds(2)
 
   let begun: Duration
   /// Position of the owner's entries in the partition's history.
   let place: Lineage.Place
-  /// Whether the owner lacks some entries. A complete copy that ends with the same change then counts as later.
+  /// Whether the owner lacks some entries. A complete replica that ends with the same change then counts as later.
   private(set) var hasGaps: Bool
-  /// Whether the owner's entries come from its disk. Otherwise they are a copy that may lack the latest changes.
+  /// Whether the owner's entries come from its disk. Otherwise they are a replica that may lack the latest changes.
   let isOfDisks: Bool
   /// Whether the partition restarts after a loss of entries. Any member's entries are then better than none.
   private let isAfterLoss: Bool
   /// The latest reports of other members on which changes they have.
   private(set) var states: [NodeID: ReplicaStatus] = [:]
-  /// When members that have no copy according to the partition map were asked for a report: the first time and the last
+  /// When members that have no replica according to the partition map were asked for a report: the first time and the last
   /// time.
   private var asked: [NodeID: (first: Duration, last: Duration)] = [:]
   /// The member whose entries this owner is taking over.
@@ -41,9 +41,9 @@ struct DiskComparison {
     (begun, self.place, self.hasGaps, isOfDisks, self.isAfterLoss) = (now, place, hasGaps, true, isAfterLoss)
   }
 
-  /// Begins to compare a copy in memory with the copies of other members.
+  /// Begins to compare a replica in memory with the replicas of other members.
   ///
-  /// - Parameter lineage: the history of the copy before this member became the owner.
+  /// - Parameter lineage: the history of the replica before this member became the owner.
   init(from reach: LogPosition, of lineage: Lineage, at now: Duration) {
     (begun, place, hasGaps, isOfDisks) = (now, lineage.place(of: reach.version), !reach.isExact, false)
     isAfterLoss = false
@@ -63,16 +63,16 @@ struct DiskComparison {
   /// Whether enough members have reported to compare their disks.
   ///
   /// - Parameters:
-  ///   - holders: members that must have reported in any case, since the owner cannot serve without them.
+  ///   - complete: members that must have reported in any case, since the owner cannot serve without them.
   ///   - returned: living members that had a replica before the owner started. They are the likeliest to have later entries.
   ///   - others: members that may come back, or get the partition.
-  ///   - witnesses: members that have no copy according to the partition map, but may have one on disk.
+  ///   - witnesses: members that have no replica according to the partition map, but may have one on disk.
   ///   - isFull: whether all members that vote for coordinators are living.
   func isComplete(
-    holders: [NodeID], returned: [NodeID], others: [NodeID], witnesses: [NodeID], isFull: Bool, at now: Duration
+    complete: [NodeID], returned: [NodeID], others: [NodeID], witnesses: [NodeID], isFull: Bool, at now: Duration
   ) -> Bool {
     func haveTold(_ members: [NodeID]) -> Bool { members.allSatisfy { states[$0] != nil } }
-    guard haveTold(holders), !isOfDisks || haveTold(returned) || now >= begun + Self.patienceWithReplicas else {
+    guard haveTold(complete), !isOfDisks || haveTold(returned) || now >= begun + Self.patienceWithReplicas else {
       return false
     }
     return !isOfDisks || now >= begun + Self.patience
@@ -82,7 +82,7 @@ struct DiskComparison {
         }
   }
 
-  /// Selects the members to ask next among those that have no copy according to the partition map, but may have one on
+  /// Selects the members to ask next among those that have no replica according to the partition map, but may have one on
   /// disk.
   mutating func witnessesToAsk(among witnesses: [NodeID], in context: inout StoreContext) -> [NodeID] {
     let now = context.now
@@ -99,8 +99,8 @@ struct DiskComparison {
   /// The member with the latest entries, if they are later than the owner's and share their history.
   ///
   /// - Parameters:
-  ///   - followers: members that have a copy according to the partition map, or are getting one.
-  ///   - former: former holders that may have acknowledged a write by majority.
+  ///   - followers: members that have a replica according to the partition map, or are getting one.
+  ///   - former: former replicas that may have acknowledged a write by majority.
   func latest(of lineage: Lineage, among followers: [FollowerProgress], former: [NodeID]) -> NodeID? {
     let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
       let isExact = state.answered?.reach.isExact ?? true
@@ -108,7 +108,7 @@ struct DiskComparison {
       if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
       // A former owner that returns has changes that no other member has. While a later owner undoes them, this member
       // still has the results of their calls.
-      guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isHolder || isExact) }),
+      guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isComplete || isExact) }),
         history.contains(place.version, of: place.ownerEpoch)
       else { return nil }
       return (id, reached, isExact)

@@ -3,8 +3,8 @@ import ShoalCore
 /// A member that gets each change of a partition from its owner.
 struct FollowerProgress: FollowerEvidence {
   let id: NodeID
-  /// Whether the partition map lists the follower's copy as complete. Otherwise the copy is still being made.
-  var isHolder: Bool
+  /// Whether the partition map lists the follower's replica as complete. Otherwise the replica is still being made.
+  var isComplete: Bool
   /// Number of the session that the follower began when it reported which changes it has; nil before that.
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
@@ -18,12 +18,12 @@ struct FollowerProgress: FollowerEvidence {
   /// Whether all entries that the follower lacked when its session began were sent to it.
   private(set) var isWhole = false
   /// Whether the follower was ever sent all entries. From then on, changes wait for it, since the partition map may
-  /// list its copy as complete at any moment.
+  /// list its replica as complete at any moment.
   private var hasJoined = false
   private var number: UInt64 = 0
   /// The term of the latest owner, as far as the follower was told of it.
   private var announcedEpoch: PlacementMap.Version?
-  /// The version that all copies have, as far as the follower was told.
+  /// The version that all replicas have, as far as the follower was told.
   private(set) var toldSettled: UInt64 = 0
   /// Patches (messages with changed entries) that the follower has not confirmed.
   private var sent: [(number: UInt64, version: UInt64?, round: UInt64, at: Duration)] = []
@@ -36,7 +36,7 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var confirmedRound: UInt64 = 0
   /// Until when the follower accepts no other owner of the partition.
   private(set) var leaseEnd = Duration.zero
-  /// Whether the follower would ask the other copies for changes that it lacks, if it became the owner. Members of
+  /// Whether the follower would ask the other replicas for changes that it lacks, if it became the owner. Members of
   /// earlier releases would not.
   private(set) var isPrepared = false
 
@@ -46,13 +46,13 @@ struct FollowerProgress: FollowerEvidence {
   /// The entries that a follower lacks are sent in parts of about this size, in bytes.
   private static let partBytes = 64 << 10
 
-  init(id: NodeID, isHolder: Bool) {
+  init(id: NodeID, isComplete: Bool) {
     self.id = id
-    self.isHolder = isHolder
+    self.isComplete = isComplete
   }
 
   /// Whether a change is confirmed to its caller only once this follower has it.
-  var isInSync: Bool { isHolder || hasJoined }
+  var isInSync: Bool { isComplete || hasJoined }
   /// Whether the follower still has to confirm changes that were sent to it.
   var isAwaited: Bool { !sent.isEmpty }
   /// When the oldest message was sent that the follower has left unconfirmed for longer than a lease; nil without one.

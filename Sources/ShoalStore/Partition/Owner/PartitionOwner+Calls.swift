@@ -26,7 +26,8 @@ extension PartitionOwner {
       majority.demand.noteCall(at: context.now)
     }
     if let note = local.replica.results[id] {
-      return answer(id, note.outcome, .ofAll, needs: .write(note.version), isForMajority: isForMajority, &local, in: &context)
+      return answer(
+        id, note.outcome, .ofAll, needs: .write(note.version), isForMajority: isForMajority, &local, in: &context)
     }
     if local.replica.mayHaveForgotten(call, at: context.now) {
       return answer(id, .notApplied(.forgotten), verdict, needs: .nothing, &local, in: &context)
@@ -99,7 +100,8 @@ extension PartitionOwner {
       return answerRead(call, with: .notApplied(.conditionFailed), for: id, &local, in: &context)
     }
     if let refusal = makeRoom(for: value, under: call.key, local, in: &context) {
-      return answer(id, .notApplied(refusal), StoreVerdict(sending: call.sending), needs: .nothing, &local, in: &context)
+      return answer(
+        id, .notApplied(refusal), StoreVerdict(sending: call.sending), needs: .nothing, &local, in: &context)
     }
     let kept = traits.subtracting(.isAnsweredAtOnce).subtracting(.isAnsweredByMajority)
     let entry = local.nextEntry(value, life: life, traits: kept, in: context)

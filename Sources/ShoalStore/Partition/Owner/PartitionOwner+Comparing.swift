@@ -7,7 +7,7 @@ import ShoalCore
 /// owner ◀─ state ── other members           owner ◀─ entries ──                  … then it serves
 /// ```
 extension PartitionOwner {
-  /// Limit for the number of members that an owner asks for later entries although they have no copy according to the
+  /// Limit for the number of members that an owner asks for later entries although they have no replica according to the
   /// partition map. After an orderly stop, the map does not name the members that stopped first.
   private static let witnessLimit = 32
 
@@ -17,7 +17,7 @@ extension PartitionOwner {
     guard comparison != nil else { return }
     let place = context.map.partitions[local.number]
     let known = followers.map(\.id)
-    // Former holders that may have acknowledged a write which the present holders lack.
+    // Former replicas that may have acknowledged a write which the present ones lack.
     let former = place.witnesses.filter { context.node.peers.contains($0) }
     if let comparison, !comparison.isOfDisks, let source = comparison.source,
       !known.contains(source), !former.contains(source)
@@ -34,8 +34,8 @@ extension PartitionOwner {
     let away = place.away.filter { $0 != context.nodeID }
     guard comparison.hasHeardEnough(for: place),
       comparison.isComplete(
-        holders: followers.filter(\.isHolder).map(\.id), returned: away.filter { context.node.peers.contains($0) },
-        others: followers.filter { !$0.isHolder }.map(\.id) + away, witnesses: witnesses,
+        complete: followers.filter(\.isComplete).map(\.id), returned: away.filter { context.node.peers.contains($0) },
+        others: followers.filter { !$0.isComplete }.map(\.id) + away, witnesses: witnesses,
         isFull: context.node.seats.map { $0.living.count >= $0.names.count } ?? true, at: context.now)
     else { return }
     guard let source = comparison.latest(of: local.replica.lineage, among: followers, former: former) else {
@@ -66,7 +66,9 @@ extension PartitionOwner {
   }
 
   /// Takes a page of entries from the member with the latest ones, or tries another member when that one has failed.
-  mutating func fetched(_ outcome: StoreOutcome, from source: NodeID, _ local: inout LocalReplica, in context: inout StoreContext) {
+  mutating func fetched(
+    _ outcome: StoreOutcome, from source: NodeID, _ local: inout LocalReplica, in context: inout StoreContext
+  ) {
     guard let comparison, comparison.source == source else { return }
     guard case .listed(let page) = outcome, let state = comparison.states[source], let history = state.history else {
       giveUpSource(&local)
@@ -83,10 +85,10 @@ extension PartitionOwner {
     // A list from the beginning leaves out removed entries, so all earlier removals count as forgotten.
     let forgotten = local.replica.isNaming ? page.position.version : local.replica.forgotten
     local.removeUnnamed(in: &context)
-    local.replica.become(copyOf: history, settled: state.settled, forgotten: forgotten)
-    // While a later owner undoes the last changes of a former holder, that member still has the results of their calls.
-    let isHolder = context.map.partitions[local.number].holders.contains(source)
-    if let answered = state.answered, isHolder || answered.reach.isExact {
+    local.replica.become(replicaOf: history, settled: state.settled, forgotten: forgotten)
+    // While a later owner undoes the last changes of a former replica, that member still has the results of their calls.
+    let isComplete = context.map.partitions[local.number].holders.contains(source)
+    if let answered = state.answered, isComplete || answered.reach.isExact {
       local.replica.forgetResults(until: answered.isForgetful ? context.now + LocalReplica.memoryOfCalls : nil)
       for note in answered.notes { local.replica.note(note) }
     } else {
@@ -106,7 +108,9 @@ extension PartitionOwner {
     local.records.confirm()
     local.keepState(in: &context)
     local.correctLives(by: comparison.difference(to: local.replica, at: context.now), in: &context)
-    for (id, state) in comparison.states.sorted(by: { $0.key < $1.key }) { begin(with: state, of: id, &local, in: &context) }
+    for (id, state) in comparison.states.sorted(by: { $0.key < $1.key }) {
+      begin(with: state, of: id, &local, in: &context)
+    }
     settle(&local, in: &context)
   }
 }

@@ -114,16 +114,16 @@ extension PartitionOwner {
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
     for place in followers.indices where !followers[place].awaitsPart {
-      let (id, isHolder) = (followers[place].id, followers[place].isHolder)
+      let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
       guard !followers[place].isWhole,
-        !followers[place].lacksEntries || context.makeRoomForPart(to: id, isForHolder: isHolder),
+        !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)
       else { continue }
       let size = patch.entries.reduce(0) { $0 + $1.key.count + ($1.entry?.value?.count ?? 0) }
       if size > 0 {
         context.parts.append(
-          .init(partition: partition, receiver: id, isForHolder: isHolder, byteCount: size, sentAt: context.now))
+          .init(partition: partition, receiver: id, isComplete: isComplete, byteCount: size, sentAt: context.now))
       }
       context.send(.patch(patch), to: id)
     }

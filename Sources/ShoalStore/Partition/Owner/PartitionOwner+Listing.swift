@@ -16,7 +16,8 @@ struct PendingStoreLongPoll {
 /// How an owner lists entries and their changes, for single calls and for callers that follow a partition.
 extension PartitionOwner {
   mutating func list(
-    _ prefix: EntryKey, after position: StoreChangeCursor?, waits: Bool, for id: StoreCallID, _ local: inout LocalReplica, in context: inout StoreContext
+    _ prefix: EntryKey, after position: StoreChangeCursor?, waits: Bool, for id: StoreCallID,
+    _ local: inout LocalReplica, in context: inout StoreContext
   ) {
     // This attempt of the call replaces an earlier one.
     lists.removeAll { $0.call == id }
@@ -37,7 +38,9 @@ extension PartitionOwner {
     if next <= context.now { answerLists(&local, in: &context) } else { context.wake(at: next) }
   }
 
-  private mutating func answer(_ list: PendingStoreLongPoll, _ local: inout LocalReplica, in context: inout StoreContext) {
+  private mutating func answer(
+    _ list: PendingStoreLongPoll, _ local: inout LocalReplica, in context: inout StoreContext
+  ) {
     let page = local.replica.page(of: list.prefix, after: list.position, at: context.now)
     guard page.items.isEmpty, page.isWhole, !page.isReset, context.now < list.end else {
       return answer(list.call, .listed(page), .ofAll, needs: .read(page.position.version), &local, in: &context)

@@ -37,7 +37,8 @@ struct ReadModifyWriteQueue {
 /// and make one change.
 extension PartitionOwner {
   mutating func enqueue(
-    _ update: StoreReadModifyWrite, for call: StoreCall, as id: StoreCallID, _ local: borrowing LocalReplica, in context: inout StoreContext
+    _ update: StoreReadModifyWrite, for call: StoreCall, as id: StoreCallID, _ local: borrowing LocalReplica,
+    in context: inout StoreContext
   ) {
     let item = ReadModifyWriteQueue.Item(
       call: id, sending: call.sending, answeredBelow: call.answeredBelow, update: update)
@@ -65,7 +66,10 @@ extension PartitionOwner {
 
   /// Takes the result of the application's updates. If another member owns the entry by now, the callers ask that
   /// member.
-  mutating func updated(_ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, _ local: inout LocalReplica, in context: inout StoreContext) {
+  mutating func updated(
+    _ key: EntryKey, ticket: UInt64, _ result: EntryUpdateResult, _ local: inout LocalReplica,
+    in context: inout StoreContext
+  ) {
     guard let queue = updates[key], queue.ticket == ticket else { return }
     let entry = local.living(key, at: context.now)
     defer { runUpdates(of: key, local, in: &context) }

@@ -71,8 +71,8 @@ struct PartitionOwner {
     isFrozen = context.hasQuorum && place.isFrozen(copies: context.map.copies)
     let before = followers
     followers = (place.holders.dropFirst() + place.moves.map(\.target)).map { id in
-      var follower = before.first { $0.id == id } ?? FollowerProgress(id: id, isHolder: false)
-      follower.isHolder = place.holders.contains(id)
+      var follower = before.first { $0.id == id } ?? FollowerProgress(id: id, isComplete: false)
+      follower.isComplete = place.holders.contains(id)
       return follower
     }
     openFollowers(local, in: &context)
@@ -106,10 +106,10 @@ struct PartitionOwner {
     withReplicasAt version: UInt64, _ local: borrowing LocalReplica, in context: borrowing StoreContext
   ) -> Bool {
     guard !isFrozen else { return false }
-    for follower in followers where follower.isHolder {
+    for follower in followers where follower.isComplete {
       guard let have = follower.have, have >= version else { return false }
     }
-    let mayFormerOwnerRead = local.holder.isBound(besides: context.nodeID, at: context.now)
+    let mayFormerOwnerRead = local.following.isBound(besides: context.nodeID, at: context.now)
     return !mayFormerOwnerRead
   }
 
