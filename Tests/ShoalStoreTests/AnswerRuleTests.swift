@@ -36,12 +36,12 @@ import Testing
       return lag
     }
 
-    func verdict(isPermitted: Bool = true) -> AnswerRule.Verdict {
+    func readiness(isPermitted: Bool = true) -> AnswerRule.Readiness {
       let settled = AnswerRule.versionOnAll(followers, own: ownVersion) ?? 0
       let rule = AnswerRule(followers: followers, settled: settled, isPermitted: isPermitted, at: AnswerRuleTests.now)
-      guard case .majority(let lag) = mode else { return rule.verdict(on: .init(version: 2, isReading: isReading)) }
+      guard case .majority(let lag) = mode else { return rule.readiness(of: .init(version: 2, isReading: isReading)) }
       return rule.allowing(lag: lag, among: followers, ownVersion: ownVersion, ownRound: 1)
-        .verdict(on: .init(version: 2, isReading: isReading, round: isReading ? 1 : nil))
+        .readiness(of: .init(version: 2, isReading: isReading, round: isReading ? 1 : nil))
     }
 
     /// Whether a next owner finds the write among whichever replicas it hears: any `lag` + 1 complete ones, or a single
@@ -95,10 +95,10 @@ import Testing
     }
   }
 
-  /// Expects that some cases meet a condition, and that the rule gives the verdict in all of those.
-  private func expect(_ verdict: AnswerRule.Verdict, isPermitted: Bool = true, where condition: (Case) -> Bool) {
+  /// Expects that some cases meet a condition, and that the rule gives the readiness in all of those.
+  private func expect(_ readiness: AnswerRule.Readiness, isPermitted: Bool = true, where condition: (Case) -> Bool) {
     let cases = Self.cases.filter(condition)
-    let wrong = cases.first { $0.verdict(isPermitted: isPermitted) != verdict }
+    let wrong = cases.first { $0.readiness(isPermitted: isPermitted) != readiness }
     #expect(!cases.isEmpty && wrong == nil, "\(String(describing: wrong))")
   }
 
@@ -112,5 +112,5 @@ import Testing
   func freshness() { expect(.needsFreshness) { $0.isDurable && $0.isReading && !$0.isFresh } }
 
   @Test("every other answer leaves")
-  func progress() { expect(.leaves) { $0.isDurable && (!$0.isReading || $0.isFresh) } }
+  func progress() { expect(.ready) { $0.isDurable && (!$0.isReading || $0.isFresh) } }
 }

@@ -20,7 +20,7 @@ extension Engine {
     var reader = ByteReader(bytes)
     do throws(WireError) {
       let header = try DatagramHeader(from: &reader)
-      guard let datagram = admit(header, from: sender, by: way) else { return }
+      guard let datagram = screen(header, from: sender, by: way) else { return }
       switch header.type {
       case .ping: try receivePing(datagram, &reader)
       case .ack: try receiveAck(datagram, &reader)
@@ -56,7 +56,7 @@ extension Engine {
 
   /// Decides whether a datagram is handled further. Returns nil for one of an unknown process that only members may
   /// send, and for one that has served the check of a joiner's address.
-  private mutating func admit(_ header: DatagramHeader, from sender: NodeID, by way: DatagramPath) -> Datagram? {
+  private mutating func screen(_ header: DatagramHeader, from sender: NodeID, by way: DatagramPath) -> Datagram? {
     let index = context.members.find(sender)
     let wasDead = index.map { context.members.status($0) == .dead } ?? false
     let isSuspected = detector.suspicions.count > 0 && detector.suspicions[sender] != nil

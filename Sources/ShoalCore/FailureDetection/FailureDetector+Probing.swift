@@ -227,7 +227,7 @@ extension FailureDetector {
     if let region = probe.region {
       if probe.purpose == .watch, let via = context.farRegion(of: sender), via != region {
         probes[position].bypass = sender
-        clearSuspicion(of: probe.target, in: &context)
+        noteAnswer(of: probe.target, in: &context)
         return true
       }
       if context.farRegion(of: sender) == nil { reached(region, in: &context) }
@@ -240,7 +240,7 @@ extension FailureDetector {
   /// yet, the suspicion ends as well.
   mutating func answered(_ subject: NodeID, in context: inout EngineContext) {
     endProbes(of: subject, in: &context)
-    clearSuspicion(of: subject, in: &context)
+    noteAnswer(of: subject, in: &context)
   }
 
   mutating func endProbes(of subject: NodeID, in context: inout EngineContext) {

@@ -17,22 +17,22 @@ extension FailureDetector {
     guard context.uses(.privatePhase) else {
       guard context.members.status(index) == .alive else { return }
       context.suspect(index, incarnation: claim.incarnation, evidence: evidence, from: .here)
-      accused(index, in: &context)
-      _ = buryIfProven(index, in: &context)
+      noteAccusation(index, in: &context)
+      _ = declareDeadIfRefused(index, in: &context)
       return
     }
     suspicions[subject] = Suspicion(
       subject: subject, incarnation: claim.incarnation, role: .accuser,
       window: window(for: evidence, of: subject, in: context),
       evidence: evidence, isPublic: false, firstLook: context.settings.firstRecheck, now: context.now)
-    guard !buryIfProven(index, in: &context) else { return }
+    guard !declareDeadIfRefused(index, in: &context) else { return }
     scheduleSuspicion(index, in: &context)
     askFarHelper(about: index, in: &context)
   }
 
   /// Reacts to an accusation that was announced to the whole cluster. Begins a suspicion here, or marks an existing one
   /// as announced.
-  mutating func accused(_ index: SlotIndex, in context: inout EngineContext) {
+  mutating func noteAccusation(_ index: SlotIndex, in context: inout EngineContext) {
     let subject = context.members.id(index)
     let incarnation = context.members.incarnation(index)
     guard let evidence = context.members.evidence(index) else { return }
@@ -63,7 +63,7 @@ extension FailureDetector {
     guard suspicions[subject]?.confirm(by: evidence) == true, let suspicion = suspicions[subject] else { return }
     if wasWitnessed != suspicion.evidence.isWitnessed { doubts.noteFirstWitness() }
     if suspicion.isPublic { context.members.support(index, evidence: suspicion.evidence) }
-    if buryIfProven(index, in: &context) { return }
+    if declareDeadIfRefused(index, in: &context) { return }
     scheduleSuspicion(index, in: &context)
     if suspicion.isPublic, !context.uses(.privatePhase) { context.tellAgain(index) }
   }
@@ -78,7 +78,7 @@ extension FailureDetector {
 
   /// Reacts to an answer of a suspected member. If the cluster was not told of the suspicion yet, it ends. Otherwise
   /// the member must refute it, and gets the time `publicPhase` to do so.
-  mutating func clearSuspicion(of subject: NodeID, in context: inout EngineContext) {
+  mutating func noteAnswer(of subject: NodeID, in context: inout EngineContext) {
     guard let suspicion = suspicions[subject] else { return }
     if !suspicion.isPublic {
       endMistakenSuspicion(of: subject, now: context.now)

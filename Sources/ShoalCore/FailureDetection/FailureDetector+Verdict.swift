@@ -45,7 +45,7 @@ extension FailureDetector {
 
   /// Declares a suspected member dead at once if it refused two connections, and another member got no answer from it
   /// either.
-  mutating func buryIfProven(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
+  mutating func declareDeadIfRefused(_ index: SlotIndex, in context: inout EngineContext) -> Bool {
     guard context.uses(.streamEvidence), context.uses(.shortWindow), context.now >= distrustsRefusalsUntil,
       let suspicion = suspicions[context.members.id(index)],
       suspicion.role == .accuser, suspicion.evidence.paths.contains(.refused), !suspicion.evidence.witnessList.isEmpty

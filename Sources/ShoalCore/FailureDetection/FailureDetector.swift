@@ -105,7 +105,7 @@ struct FailureDetector {
       endMistakenSuspicion(of: context.members.id(change.index), now: context.now)
       if !change.wasLiving { noteRingChange(change.index, in: &context) }
     case .suspected:
-      accused(change.index, in: &context)
+      noteAccusation(change.index, in: &context)
       if !change.wasLiving { noteRingChange(change.index, in: &context) }
     case .died, .left:
       let subject = context.members.id(change.index)

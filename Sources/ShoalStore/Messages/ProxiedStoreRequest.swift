@@ -54,7 +54,7 @@ package struct ProxiedStoreRequest: Sendable {
 
 extension StoreOutcome {
   /// The outcome as a client gets it from the member that has made the call.
-  package var bytes: [UInt8] { StoreMessage.answer(number: 0, self, .ofAll).bytes }
+  package var bytes: [UInt8] { StoreMessage.answer(number: 0, self, .ofAllAttempts).bytes }
 
   /// Reads an outcome; nil for other bytes.
   package init?(_ bytes: [UInt8]) {

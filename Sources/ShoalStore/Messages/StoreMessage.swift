@@ -183,7 +183,7 @@ package struct StoreVerdict: Hashable {
   let sending: UInt64?
 
   /// An answer that applies to all attempts of a call, for instance because its result is recorded with the change.
-  static let ofAll = StoreVerdict(sending: 0)
+  static let ofAllAttempts = StoreVerdict(sending: 0)
 }
 
 /// A member's report to the new owner of a partition, on which changes its copy has.

@@ -107,7 +107,7 @@ extension LocalReplica {
     if case .list(let position, waits: false) = call.operation, call.key == "", !call.needsOwner, isFromOwner {
       // A new owner with an older replica fetches this member's entries. They do not change meanwhile.
       let page = replica.page(of: call.key, after: position, at: context.now, withEnded: true)
-      context.answer(call.number, of: caller, .listed(page), .ofAll)
+      context.answer(call.number, of: caller, .listed(page), .ofAllAttempts)
     } else if call.operation == .getNearest, following.isWhole, isListedAsComplete(in: context) {
       let entry = living(call.key, at: context.now)?.leaving(at: context.now)
       context.answer(call.number, of: caller, .found(entry), verdict)

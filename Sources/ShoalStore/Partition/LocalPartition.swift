@@ -33,7 +33,7 @@ struct LocalPartition {
 
   /// Goes on with what has waited for this member's disk, for the coordinator's permission, or for a former owner.
   mutating func settle(in context: inout StoreContext) {
-    if owner == nil, !local.records.isEmpty { local.checkAgainSoon(in: &context) }
+    if owner == nil, !local.records.isFlushed { local.checkAgainSoon(in: &context) }
     owner?.settle(&local, in: &context)
   }
 
@@ -115,19 +115,19 @@ struct LocalPartition {
   }
 
   /// Returns the comparison with which a new owner begins; nil if no other member can have writes that it must fetch.
-  private mutating func beginComparison(in context: inout StoreContext) -> DiskComparison? {
+  private mutating func beginComparison(in context: inout StoreContext) -> ReplicaComparison? {
     // With a quorum, a restarted owner looks for later entries on other disks. Without one, other members merge theirs
     // into its entries.
     let isAfterLoss = local.predatesLoss(in: context)
     if local.records.isUnconfirmed || isAfterLoss, context.hasQuorum {
       let hasGaps = local.records.hasGaps
       let place = local.replica.place(hasGaps: hasGaps)
-      return DiskComparison(from: place, hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now)
+      return ReplicaComparison(from: place, hasGaps: hasGaps, isAfterLoss: isAfterLoss, at: context.now)
     }
     local.correctLives(by: .zero, in: &context)
     // The former owner has acknowledged writes by majority, which this replica may lack.
     guard let reach = local.replica.reach, !local.records.isUnconfirmed else { return nil }
-    return DiskComparison(from: reach, of: local.replica.lineage, at: context.now)
+    return ReplicaComparison(from: reach, of: local.replica.lineage, at: context.now)
   }
 
   /// Accepts another member as the partition's owner, from a version of the partition map on.

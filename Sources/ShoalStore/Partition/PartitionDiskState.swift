@@ -16,7 +16,7 @@ struct PartitionDiskState {
   private(set) var isUnconfirmed = false
   private(set) var restoredTTLs = RestoredTTLs()
 
-  var isEmpty: Bool { unwritten.isEmpty }
+  var isFlushed: Bool { unwritten.isEmpty }
 
   /// Version up to which all changes are on disk, as of the last call of `noteWritten`.
   var writtenVersion: UInt64 { unwritten.first.map { $0.version - 1 } ?? .max }

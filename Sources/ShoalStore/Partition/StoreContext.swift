@@ -11,7 +11,7 @@ struct StoreContext {
   /// Until when to expect a new partition map that keeps more replicas of each partition than the present one, since a
   /// member has joined.
   private var awaitsMapUntil = Duration.zero
-  var ownerLease = OwnerLease()
+  var ownerPermit = OwnerPermit()
   /// Size of the entries of all partitions, in bytes.
   private(set) var byteCount = 0
   /// When the stores have something to do; nil while nothing waits.
@@ -41,7 +41,7 @@ struct StoreContext {
   var hasQuorum: Bool { node.seats != nil }
 
   /// Whether this member may answer calls as the owner of partitions.
-  var isPermitted: Bool { ownerLease.holds(at: now) }
+  var isPermitted: Bool { ownerPermit.holds(at: now) }
 
   /// Number of members that must have a change before it is confirmed to the caller.
   var leastCopies: Int { now < awaitsMapUntil ? StoreSettings.leastCopies : min(StoreSettings.leastCopies, map.copies) }
@@ -211,7 +211,7 @@ struct DeferredPartitionWork {
 }
 
 /// A member's permission to answer as an owner. With a quorum, the coordinator has to renew it again and again.
-struct OwnerLease {
+struct OwnerPermit {
   /// Time for which an owner goes on without hearing from the coordinator, with a quorum. A partition whose replicas are
   /// all away starts anew only later, since their members may have served it until then on another side of a split. The
   /// time is longer than a coordinator can stall without being declared dead.

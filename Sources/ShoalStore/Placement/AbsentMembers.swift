@@ -4,7 +4,7 @@ import ShoalCore
 /// when they are away, whether they have restarted, and for how long partitions wait for them.
 struct AbsentMembers {
   /// Time after which an absent owner's permission to answer calls has certainly run out.
-  private static let permissionTime = OwnerLease.span * 6 / 5
+  private static let permissionTime = OwnerPermit.span * 6 / 5
 
   private let configuration: PlacementConfiguration
   private var since: [NodeID: Duration] = [:]

@@ -16,7 +16,7 @@ package struct StoreEngine {
   /// Members that may have missed a message from this member, until they are asked again.
   private var unreached: Set<NodeID> = []
   /// When this member last reported to the coordinator that it runs.
-  private var reportedAt = Duration.zero - OwnerLease.span
+  private var reportedAt = Duration.zero - OwnerPermit.span
   /// When this member last looked for replicas to drop, and for replicas that do not know of acknowledged changes.
   private var tidiedAt = Duration.zero
   /// When `sweepCallers` last ran, and the unknown callers that it found.
@@ -124,7 +124,7 @@ package struct StoreEngine {
     if let fetch = requests.fetch {
       begin(
         .list(after: fetch.position, waits: false), on: "", partition: fetch.partition, at: fetch.source,
-        timeout: DiskComparison.fetchTime, token: nil)
+        timeout: ReplicaComparison.fetchTime, token: nil)
     }
   }
 
@@ -246,7 +246,7 @@ package struct StoreEngine {
       // Unlike other answers, this one waits for the disk, as the confirmations before it do. Replacing one of
       // those could delay it beyond this answer.
       context.node.sealMessages()
-      context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAll).bytes, to: sender)
+      context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAllAttempts).bytes, to: sender)
     case .call(let call): serve(call, for: sender)
     case .answer(let number, _, _) where number >= ChannelBarriers.firstNumber:
       context.barriers.answered(number, by: sender, at: context.now)
@@ -303,7 +303,7 @@ package struct StoreEngine {
 
   /// Tells the coordinator that this member runs, and with a quorum asks whether it may go on as an owner.
   private mutating func report() {
-    context.ownerLease.follow(hasQuorum: context.hasQuorum)
+    context.ownerPermit.follow(hasQuorum: context.hasQuorum)
     // The timer runs without a coordinator too: a coordinator's map may arrive before the news of its election.
     context.wake(after: .seconds(1))
     guard let coordinator = context.node.coordinator?.coordinator else { return }
@@ -342,7 +342,7 @@ package struct StoreEngine {
   mutating func takeOwnReport() -> ReplicaReport? { ownReport.take() }
 
   private mutating func extendPermission(since time: Duration) {
-    guard context.ownerLease.extend(since: time, at: context.now) else { return }
+    guard context.ownerPermit.extend(since: time, at: context.now) else { return }
     for number in partitions.indices where partitions[number].local.isBusy { at(number) { $0.settle(in: &$1) } }
   }
 
@@ -389,7 +389,7 @@ package struct StoreEngine {
   /// Continues the work of partitions that had to wait until changes were on disk.
   private mutating func noteWritten() {
     guard context.isOnDisk else { return }
-    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isEmpty
+    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isFlushed
     {
       at(number) { $0.settle(in: &$1) }
     }

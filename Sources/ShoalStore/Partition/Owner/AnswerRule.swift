@@ -44,8 +44,8 @@ package struct AnswerRule {
     static var nothing: Need { write(0) }
   }
 
-  package enum Verdict {
-    case leaves
+  package enum Readiness {
+    case ready
     /// The answer waits for the coordinator's permission, or for replicas to confirm a write.
     case waits
     /// The read waits until followers confirm anew that this member is their owner.
@@ -91,12 +91,12 @@ package struct AnswerRule {
     return rule
   }
 
-  package func verdict(on need: Need) -> Verdict {
+  package func readiness(of need: Need) -> Readiness {
     guard isPermitted else { return .waits }
     guard need.version <= durableVersion else { return .waits }
-    guard need.isReading else { return .leaves }
-    if holdsLease { return .leaves }
-    if let round = need.round, round <= confirmedRound { return .leaves }
+    guard need.isReading else { return .ready }
+    if holdsLease { return .ready }
+    if let round = need.round, round <= confirmedRound { return .ready }
     return .needsFreshness
   }
 

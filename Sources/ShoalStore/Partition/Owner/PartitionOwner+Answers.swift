@@ -10,7 +10,7 @@ extension PartitionOwner {
     _ id: StoreCallID, _ outcome: StoreOutcome, _ verdict: StoreVerdict, needs need: AnswerRule.Need,
     isForMajority: Bool = false, _ local: inout LocalReplica, in context: inout StoreContext
   ) {
-    if rule(local, in: context).verdict(on: need) == .leaves {
+    if rule(local, in: context).readiness(of: need) == .ready {
       return context.answer(id.number, of: id.caller, outcome, verdict)
     }
     let answer = WaitingAnswer(call: id, outcome: outcome, verdict: verdict, need: need)
@@ -33,7 +33,7 @@ extension PartitionOwner {
     advancePhase(&local, in: &context)
     sendAnswers(local, in: &context)
     sendMajorityAnswers(local, in: &context)
-    if isWaiting || !local.records.isEmpty { local.checkAgainSoon(in: &context) }
+    if isWaiting || !local.records.isFlushed { local.checkAgainSoon(in: &context) }
   }
 
   /// Whether the owner has not begun to serve, holds an answer back, or waits for a follower.
@@ -53,10 +53,10 @@ extension PartitionOwner {
     guard !answers.isEmpty else { return }
     let rule = rule(local, in: context)
     while let next = answers.first {
-      switch rule.verdict(on: next.need) {
+      switch rule.readiness(of: next.need) {
       case .waits: return
       case .needsFreshness: return renewLease(local, in: &context)
-      case .leaves:
+      case .ready:
         answers.removeFirst()
         context.answer(next.call.number, of: next.call.caller, next.outcome, next.verdict)
       }
@@ -68,10 +68,10 @@ extension PartitionOwner {
     let rule = rule(local, in: context).allowing(
       lag: allowedLag(local, in: context), among: followers, ownVersion: local.storedVersion, ownRound: majority.round)
     while let next = majority.waiting.first {
-      switch rule.verdict(on: next.need) {
+      switch rule.readiness(of: next.need) {
       case .waits: return
-      case .needsFreshness: return confirm(round: next.need.round ?? 0, local, in: &context)
-      case .leaves:
+      case .needsFreshness: return askToConfirm(round: next.need.round ?? 0, local, in: &context)
+      case .ready:
         majority.removeFirst(settled: local.replica.settled)
         context.answer(next.call.number, of: next.call.caller, next.outcome, next.verdict)
       }
@@ -85,7 +85,7 @@ extension PartitionOwner {
   }
 
   /// Asks the idle followers to confirm a round of reads.
-  private mutating func confirm(round: UInt64, _ local: borrowing LocalReplica, in context: inout StoreContext) {
+  private mutating func askToConfirm(round: UInt64, _ local: borrowing LocalReplica, in context: inout StoreContext) {
     sendEmptyPatch(local, in: &context) { $0.isWhole && !$0.isAwaited && $0.confirmedRound < round }
   }
 }

@@ -27,7 +27,7 @@ extension PartitionOwner {
     }
     if let note = local.replica.results[id] {
       return answer(
-        id, note.outcome, .ofAll, needs: .write(note.version), isForMajority: isForMajority, &local, in: &context)
+        id, note.outcome, .ofAllAttempts, needs: .write(note.version), isForMajority: isForMajority, &local, in: &context)
     }
     if local.replica.mayHaveForgotten(call, at: context.now) {
       return answer(id, .notApplied(.forgotten), verdict, needs: .nothing, &local, in: &context)
@@ -111,7 +111,7 @@ extension PartitionOwner {
     write(entry, under: call.key, for: [note], mayWait: isAnsweredAtOnce, &local, in: &context)
     let need: AnswerRule.Need = isAnsweredAtOnce ? .nothing : .write(entry.version)
     let isForMajority = traits.contains(.isAnsweredByMajority)
-    answer(id, note.outcome, .ofAll, needs: need, isForMajority: isForMajority, &local, in: &context)
+    answer(id, note.outcome, .ofAllAttempts, needs: need, isForMajority: isForMajority, &local, in: &context)
   }
 
   /// Merges a write from another side of a split. If this side has changed the entry as well, the application decides;
@@ -147,6 +147,6 @@ extension PartitionOwner {
       call: id, answeredBelow: call.answeredBelow, version: merged.version, reply: isConflict ? [] : nil)
     local.replica.noteOrigin(entry.version, of: merged.version)
     write(merged, under: call.key, for: [note], &local, in: &context)
-    answer(id, note.outcome, .ofAll, needs: .write(merged.version), &local, in: &context)
+    answer(id, note.outcome, .ofAllAttempts, needs: .write(merged.version), &local, in: &context)
   }
 }

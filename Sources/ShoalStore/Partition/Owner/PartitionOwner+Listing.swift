@@ -43,7 +43,7 @@ extension PartitionOwner {
   ) {
     let page = local.replica.page(of: list.prefix, after: list.position, at: context.now)
     guard page.items.isEmpty, page.isWhole, !page.isReset, context.now < list.end else {
-      return answer(list.call, .listed(page), .ofAll, needs: .read(page.position.version), &local, in: &context)
+      return answer(list.call, .listed(page), .ofAllAttempts, needs: .read(page.position.version), &local, in: &context)
     }
     var list = list
     list.position = page.position

@@ -26,7 +26,7 @@ extension PartitionOwner {
     guard majority.demand == .ending || !place.allowsMajority(copies: context.map.copies) else { return nil }
     if isFrozen {
       guard let set = place.majority, set.members.contains(context.nodeID) else { return nil }
-      return local.records.isEmpty ? .inSync : nil
+      return local.records.isFlushed ? .inSync : nil
     }
     let haveAllReplicasCaughtUp = majority.lastAcknowledged <= local.replica.settled
     guard isServing, haveAllReplicasCaughtUp else { return nil }

@@ -102,7 +102,7 @@ extension PartitionOwner {
     }
     for (item, reply) in zip(queue.running, result.replies) {
       let outcome = reply.map { StoreOutcome.replied($0) } ?? .notApplied(.notUnderstood)
-      let verdict = reply != nil && isChanged ? .ofAll : StoreVerdict(sending: item.sending)
+      let verdict = reply != nil && isChanged ? .ofAllAttempts : StoreVerdict(sending: item.sending)
       let isForMajority = isChanged && item.update.isAnsweredByMajority
       answer(item.call, outcome, verdict, needs: need, isForMajority: isForMajority, &local, in: &context)
     }

@@ -22,7 +22,7 @@ import ShoalCore
 struct PartitionOwner {
   enum Phase {
     /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
-    case comparing(DiskComparison)
+    case comparing(ReplicaComparison)
     /// The owner has every acknowledged write. It sends the followers what they lack, and waits until the lease of a
     /// former owner has ended.
     case catchingUp
@@ -58,12 +58,12 @@ struct PartitionOwner {
   var updates: [EntryKey: ReadModifyWriteQueue] = [:]
 
   /// - Parameter comparison: nil if this member's replica is known to have every acknowledged write.
-  init(since ownerEpoch: PlacementMap.Version, comparison: DiskComparison?) {
+  init(since ownerEpoch: PlacementMap.Version, comparison: ReplicaComparison?) {
     self.ownerEpoch = ownerEpoch
     phase = comparison.map(Phase.comparing) ?? .catchingUp
   }
 
-  var comparison: DiskComparison? { if case .comparing(let comparison) = phase { comparison } else { nil } }
+  var comparison: ReplicaComparison? { if case .comparing(let comparison) = phase { comparison } else { nil } }
   var isServing: Bool { if case .serving = phase { true } else { false } }
 
   /// Takes the followers from a new partition map.
@@ -82,7 +82,7 @@ struct PartitionOwner {
   // MARK: Transitions
 
   /// Lets the comparison make progress, which never changes the phase. Does nothing in other phases.
-  mutating func updateComparison(_ body: (inout DiskComparison) -> Void) {
+  mutating func updateComparison(_ body: (inout ReplicaComparison) -> Void) {
     guard var comparison else { return }
     body(&comparison)
     phase = .comparing(comparison)

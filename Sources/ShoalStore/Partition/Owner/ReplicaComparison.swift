@@ -7,7 +7,7 @@ import ShoalCore
 ///
 /// Replicas in memory are compared in this way as well, where the former owner has answered changes that only a majority
 /// of the replicas had; see `LogPosition`.
-struct DiskComparison {
+struct ReplicaComparison {
   /// Longest wait for reports of members whose replicas the owner can do without. They may still be starting.
   private static let patience = Duration.seconds(5)
   /// Longest wait for the report of a former replica whose member is living. Its connection may be slow, but it may
