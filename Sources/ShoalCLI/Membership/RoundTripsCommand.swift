@@ -48,7 +48,7 @@ struct RoundTripsCommand: AsyncParsableCommand {
     let cells = Set(rows.flatMap { $0.dropFirst(3) })
     let notes = [
       cells.contains(Self.silence) ? "\(Self.silence): no ping was answered." : nil,
-      cells.contains("?") ? "?: no member there responded to this agent, or all run a release before 0.4." : nil,
+      cells.contains("?") ? "?: no member there responded to this agent." : nil,
       matrix.lost.isEmpty ? nil : TerminalText.line("Declared dead: \(matrix.lost.joined(separator: ", "))."),
       matrix.omitted > 0 ? "\(matrix.omitted) smaller regions are left out." : nil,
       matrix.places.allSatisfy { $0.region == nil && $0.zone == nil }

@@ -40,6 +40,7 @@ extension Engine {
     guard !context.cluster.isForeign(granted.cluster) else { throw .malformed }
     let (fields, sources) = (try FrameFields(from: reader), try reader.targets(besides: granted))
     var acceptor = joiner.checker
+    // A seed that is too old may send its record only here.
     if case .alive(let record)? = try reader.nextUpdate() { acceptor = record }
     guard let acceptor, acceptor.id == peer else { throw .malformed }
     guard !acceptor.isTooOld else {

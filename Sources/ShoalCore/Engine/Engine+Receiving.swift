@@ -263,8 +263,8 @@ extension Engine {
 
   // MARK: Answered pings
 
-  /// Hands an ack to the probe or ping that waits for it. An ack of an earlier member with this member's name stops
-  /// this member.
+  /// Hands an ack to the probe or ping that waits for it. The ack ends a private suspicion of its sender, also when it
+  /// is late. An ack of an older member with this member's name stops this member.
   private mutating func completePing(_ sequence: UInt32, by sender: NodeID, over way: DatagramPath) {
     if way == .datagram, detector.loss.takeAck(sequence, from: sender) { return }
     if way == .datagram, detector.networkProof.takeAck(sequence, from: sender, at: context.now) { return }

@@ -2,7 +2,7 @@
 /// engine answers what to send, and when the driver must call again.
 ///
 /// The engine holds no clock, socket, logger or task. The same calls at the same times with the same seed give the same
-/// bytes.
+/// bytes. `FailureDetector` probes and suspects members, `Dissemination` spreads updates, and `Coordination` elects.
 ///
 /// - **Getters** read the state: `members`, `fingerprint`, `counters`, `nextDeadline`.
 /// - **Receiving** calls report what has arrived: `receive`, `streamOpened`, `streamReceived`, `streamClosed`,

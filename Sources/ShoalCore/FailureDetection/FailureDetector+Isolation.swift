@@ -33,7 +33,8 @@ extension FailureDetector {
     return silence > 2 * context.settings.probeInterval && context.phase == .admitted ? silence : nil
   }
 
-  /// Records that this member has received something from another one, which ends its isolation.
+  /// Records that this member has received something from another one, which ends its isolation. It does not end a
+  /// suspicion of the sender: only an ack does, in `noteAnswer`.
   mutating func heard(_ sender: NodeID, in context: inout EngineContext) {
     if let silence = unusualSilence(at: context.now, in: context) {
       context.outbox.found(.silenceEnded(silence), about: sender)

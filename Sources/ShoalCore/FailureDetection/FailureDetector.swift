@@ -136,12 +136,16 @@ struct FailureDetector {
 
   /// The invariant that this detector breaks; nil if all hold.
   func brokenInvariant(in context: borrowing EngineContext) -> String? {
-    let suspicionTimers = context.timers.keys(of: .suspicion)
+    let suspicionTimers = context.timers.lastDeadlines(of: .suspicion)
     for subject in suspicions.subjects {
       guard let index = context.members.find(subject), index != context.members.myIndex,
         context.members.status(index).isLiving
       else { return "it suspects a process that is not another living member" }
-      if !suspicionTimers.contains(UInt64(index.raw)) { return "a suspicion has no timer" }
+      // A timer that is due before the suspicion's next step does nothing.
+      guard let due = suspicionTimers[UInt64(index.raw)], let step = suspicions[subject]?.scheduledAt, due >= step
+      else {
+        return "a suspicion has no timer"
+      }
     }
     for index in context.members.living where context.members.status(index) == .suspect {
       guard let suspicion = suspicions[context.members.id(index)], suspicion.isPublic else {

@@ -77,6 +77,11 @@ package struct TimerTable<Kind: BitwiseCopyable & Equatable> {
   /// The keys of all timers of one kind. O(timers).
   func keys(of kind: Kind) -> Set<UInt64> { Set(heap.filter { $0.kind == kind }.map(\.key)) }
 
+  /// The last deadline of each key that has timers of one kind. O(timers).
+  func lastDeadlines(of kind: Kind) -> [UInt64: Instant] {
+    Dictionary(heap.filter { $0.kind == kind }.map { ($0.key, $0.deadline) }, uniquingKeysWith: max)
+  }
+
   /// Keeps only these timers.
   mutating func replace(with kept: [Timer]) {
     (heap, keptCount) = (kept, kept.count)

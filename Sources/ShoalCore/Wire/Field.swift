@@ -9,7 +9,7 @@ package enum FieldTag {
   package static let scope: UInt8 = 10
   /// Field of a broadcast tree's datagram: a `RegionReachabilityReport`, which says whether another region answers.
   package static let cut: UInt8 = 11
-  /// Field of a redirect or an admission: a member that the joiner may turn to, as NodeID (16 bytes) and endpoint.
+  /// Field of an admission: a member that the joiner may turn to, as NodeID (16 bytes) and endpoint.
   /// Field of a request for the member list: the member that has admitted the joiner.
   package static let target: UInt8 = 2
   /// Field of a joiner's hello: the joiner does not know its own address, so the member uses the address that the

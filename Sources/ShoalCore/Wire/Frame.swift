@@ -43,7 +43,7 @@
 /// | 8 | done | |
 /// | 9 | digest | `CompactDigest` (516): our views differ, take this instead of a `repair`; a `BucketDigest` may follow |
 /// | 10 | buckets | `DigestBucketBitmap` (32): pages from here on hold only these, or only the `DigestGroupBitmap` that follows |
-/// | 11 | redirect | field 2 each: a member to ask instead; sent by releases before 0.5 |
+/// | 11 | | used by releases before 0.5 |
 /// | 12 | metadataRequest | owner (16), version (8), offset (4), flags (1): bit 0 may wait |
 /// | 13 | metadataChunk | version (8), length of all (4), offset (4), then 1 to 32,768 bytes |
 /// | 14 | metadataAbsent | ask elsewhere |
@@ -69,7 +69,6 @@ package enum FrameType: UInt8, Sendable, CaseIterable {
   case done = 8
   case digest = 9
   case buckets = 10
-  case redirect = 11
   case metadataRequest = 12
   case metadataChunk = 13
   case metadataAbsent = 14
@@ -96,7 +95,6 @@ package enum FrameHeader: Equatable, Sendable {
   case done
   case digest(CompactDigest)
   case buckets(DigestBucketBitmap)
-  case redirect
   case metadataRequest(MetadataRequest)
   case metadataChunk(MetadataChunk)
   case metadataAbsent
@@ -125,7 +123,6 @@ package enum FrameHeader: Equatable, Sendable {
     case .done: self = .done
     case .digest: self = .digest(try CompactDigest(from: &reader))
     case .buckets: self = .buckets(try DigestBucketBitmap(from: &reader))
-    case .redirect: self = .redirect
     case .metadataRequest: self = .metadataRequest(try MetadataRequest(from: &reader))
     case .metadataChunk: self = .metadataChunk(try MetadataChunk(from: &reader))
     case .metadataAbsent: self = .metadataAbsent
@@ -174,7 +171,6 @@ package enum FrameHeader: Equatable, Sendable {
     case .buckets(let set):
       bytes.write(FrameType.buckets.rawValue)
       set.write(to: &bytes)
-    case .redirect: bytes.write(FrameType.redirect.rawValue)
     case .metadataRequest(let request):
       bytes.write(FrameType.metadataRequest.rawValue)
       request.write(to: &bytes)

@@ -6,7 +6,7 @@
 /// partition map tells the next owner from how many replicas it has to hear.
 ///
 /// ```
-/// caller ── call ─▶ owner ── patch ─▶ replicas          next owner ── open ─▶ replicas
+/// caller ── call ─▶ owner ── patch ─▶ replicas        next owner ── open ─▶ replicas
 ///        ◀─ answer ──     ◀─ have ── most of them                ◀─ state ── all of them
 ///                                                                ── list ──▶ replica that goes furthest
 /// ```

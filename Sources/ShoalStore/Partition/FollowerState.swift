@@ -82,6 +82,7 @@ struct FollowerState {
   ) {
     let have = StoreMessage.have(
       partition: patch.partition, session: patch.session, number: patch.number, isPrepared: isPrepared)
+    // Unlike `sendAhead`, this holds the message back until the patch is on disk.
     acknowledgement = node.send(have.bytes(in: node.takeBuffer()), to: owner, replacing: acknowledgement)
   }
 

@@ -2,10 +2,13 @@ import ShoalCore
 
 /// One partition at this member: its replica, and whether this member owns the partition or follows its owner.
 ///
-/// Only the owner changes entries. It acknowledges a write when all replicas in sync have it, so that the next owner has
-/// every acknowledged write. For reads it relies on a lease: the followers accept no other owner for a second. The next
-/// owner therefore waits for that second, unless the former one says that it has stopped. (After PacificA,
-/// MSR-TR-2008-25; repeated calls are recognized as in RIFL, SOSP 2015.)
+/// Only the owner changes entries. By default it acknowledges a write when all replicas in sync have it, so that the next
+/// owner has every acknowledged write. A caller may ask for less: a majority, after which the next owner first compares
+/// replicas (`LogPosition`), or the owner alone, after which a failover may lose the write.
+///
+/// For reads the owner relies on a lease: the followers accept no other owner for a second. The next owner therefore
+/// waits for that second, unless the former one says that it has stopped. (After PacificA, MSR-TR-2008-25; repeated
+/// calls are recognized as in RIFL, SOSP 2015.)
 ///
 /// ```
 /// caller ── call ─▶ owner ── patch ─▶ followers       new map ─▶ next owner ── open ─▶ followers ── state ─▶ next owner

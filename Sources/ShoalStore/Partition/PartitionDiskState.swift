@@ -16,6 +16,7 @@ struct PartitionDiskState {
   private(set) var isUnconfirmed = false
   private(set) var restoredTTLs = RestoredTTLs()
 
+  /// Whether all writes were on disk at the last call of `noteWritten`.
   var isFlushed: Bool { unwritten.isEmpty }
 
   /// Version up to which all changes are on disk, as of the last call of `noteWritten`.

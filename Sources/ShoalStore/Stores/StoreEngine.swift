@@ -58,7 +58,7 @@ package struct StoreEngine {
     return min(due, context.nextDeadline ?? due)
   }
 
-  /// Whether this member has all entries of a partition that it replicas from another member. Without a source, it uses
+  /// Whether this member has all entries of a partition that it copies from another member. Without a source, it uses
   /// the entries on its own disk.
   package func isComplete(_ partition: Int, from source: NodeID?) -> Bool {
     guard let source else { return !lacksRecords(of: partition) }
@@ -246,7 +246,8 @@ package struct StoreEngine {
       // Unlike other answers, this one waits for the disk, as the confirmations before it do. Replacing one of
       // those could delay it beyond this answer.
       context.node.sealMessages()
-      context.node.send(StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAllAttempts).bytes, to: sender)
+      context.node.send(
+        StoreMessage.answer(number: call.number, .notApplied(.notReady), .ofAllAttempts).bytes, to: sender)
     case .call(let call): serve(call, for: sender)
     case .answer(let number, _, _) where number >= ChannelBarriers.firstNumber:
       context.barriers.answered(number, by: sender, at: context.now)
@@ -389,8 +390,8 @@ package struct StoreEngine {
   /// Continues the work of partitions that had to wait until changes were on disk.
   private mutating func noteWritten() {
     guard context.isOnDisk else { return }
-    for number in partitions.indices where partitions[number].local.isBusy && !partitions[number].local.records.isFlushed
-    {
+    for number in partitions.indices
+    where partitions[number].local.isBusy && !partitions[number].local.records.isFlushed {
       at(number) { $0.settle(in: &$1) }
     }
   }

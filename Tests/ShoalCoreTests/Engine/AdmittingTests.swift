@@ -17,7 +17,8 @@ import Testing
   {
     for number in numbers {
       let joiner = record(number, release: release)
-      node.deliver(WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)]), on: node.openStream(from: joiner.id))
+      node.deliver(
+        WireSamples.bytes(of: .hello(.current), carrying: [.alive(joiner)]), on: node.openStream(from: joiner.id))
       try node.answerCheck(as: joiner.id)
     }
     node.clear()
@@ -71,7 +72,8 @@ import Testing
       id: myself.id, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 1,
       endpoint: myself.endpoint, name: "late", tags: [:], supersedes: nil)
     node.deliver(
-      WireSamples.bytes(of: .admitted(version: 1), carrying: [.alive(granted), .alive(seed)]), on: try #require(dialled))
+      WireSamples.bytes(of: .admitted(version: 1), carrying: [.alive(granted), .alive(seed)]), on: try #require(dialled)
+    )
     let isRefused = node.events.contains { if case .stopped(.refused(.noCommonVersion)) = $0 { true } else { false } }
     let phase = node.engine.phase
     #expect(isRefused == (release != "0.5.0"))

@@ -3,7 +3,8 @@ import Testing
 
 private let alice = MemberRecord(
   id: WireSamples.alice, incarnation: 1, seniority: 2, role: .member, versions: .current, salt: 5,
-  endpoint: Endpoint(v4: 0x0A00_0002, port: 2), name: "alice", tags: [:], supersedes: nil, release: ShoalVersion.current)
+  endpoint: Endpoint(v4: 0x0A00_0002, port: 2), name: "alice", tags: [:], supersedes: nil, release: ShoalVersion.current
+)
 
 private let carol = MemberRecord(
   id: WireSamples.carol, incarnation: 1, seniority: 3, role: .member, versions: .current, salt: 6,

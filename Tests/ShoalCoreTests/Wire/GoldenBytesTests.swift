@@ -166,7 +166,7 @@ struct GoldenBytesTests {
   func frames() {
     let expected = [
       "010101", "0201", "0301", "040000004d", "050000004e", "06", "07", "08",
-      "09" + Self.digestOfAlice, "0a" + Self.bucketsOfAlice, "0b",
+      "09" + Self.digestOfAlice, "0a" + Self.bucketsOfAlice,
       "0c\(Self.alice)" + "0000000000000102" + "00008000" + "01", "0d0000000000000102" + "00010000" + "00008000", "0e",
       "100101", "11", "12", "1301020304", "14\(Self.alice)", "15\(Self.alice)", "1703", "18",
     ]

@@ -83,7 +83,7 @@ struct RecordChangeTests {
     #expect(known?.incarnation == 5)
   }
 
-  @Test("the members that a redirect names keep their bytes, and read back")
+  @Test("the members that an admission names keep their bytes, and read back")
   func redirect() throws {
     var bytes: [UInt8] = []
     bytes.writeField(FieldTag.target) {

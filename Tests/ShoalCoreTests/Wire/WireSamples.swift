@@ -39,7 +39,7 @@ enum WireSamples {
   static let frames: [FrameHeader] = [
     .hello(.current), .admitted(version: 1), .refused(.nameTaken), .pageRequest(cursor: 77), .page(next: 78),
     .repair, .updates, .done,
-    .digest(digest.compact(salt: 7)), .buckets(buckets), .redirect,
+    .digest(digest.compact(salt: 7)), .buckets(buckets),
     .metadataRequest(MetadataRequest(owner: alice, version: 0x0102, offset: 0x8000, mayWait: true)),
     .metadataChunk(MetadataChunk(version: 0x0102, length: 0x1_0000, offset: 0x8000)), .metadataAbsent,
     .client(.current), .check, .datagram, .reversed(request: 0x0102_0304), .relay(to: alice), .relayed(from: alice),

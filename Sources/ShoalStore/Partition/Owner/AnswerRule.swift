@@ -14,11 +14,12 @@ package protocol FollowerEvidence {
   var isPrepared: Bool { get }
 }
 
-/// Decides whether the owner of a partition may send an answer. Every answer to a call that has seen or changed an
+/// Decides whether the owner of a partition may send an answer. Each answer of an owner that has seen or changed an
 /// entry passes this rule, except a read of the nearest replica.
 ///
-/// - **Permission.** No answer leaves unless the coordinator permits this member to act as an owner.
+/// - **Permission.** With a quorum, no answer leaves unless this member has the coordinator's `OwnerPermit`.
 /// - **Durability.** An answer leaves only when the next owner is sure to find the writes that the answer depends on.
+///   A caller can waive this with `Need.ownerOnly`.
 /// - **Freshness.** A read leaves only when no other member can have become the owner before the read began.
 package struct AnswerRule {
   /// What one answer depends on.
@@ -42,9 +43,12 @@ package struct AnswerRule {
     static func read(_ version: UInt64) -> Need { Need(version: version, isReading: true) }
     /// The need of an answer that depends on no write, such as a refusal.
     static var nothing: Need { write(0) }
+    /// The need of an answer to a write whose caller accepts that a failover loses it. It waits for no replica or disk.
+    static var ownerOnly: Need { nothing }
   }
 
   package enum Readiness {
+    /// The answer may leave.
     case ready
     /// The answer waits for the coordinator's permission, or for replicas to confirm a write.
     case waits

@@ -1,6 +1,13 @@
 import ShoalCore
 
-/// A member that gets each change of a partition from its owner.
+/// What an owner knows of a member that gets each write of its partition. Three parties say that a replica has all
+/// entries, each at its own time:
+///
+/// | property | who says so | what follows |
+/// |---|---|---|
+/// | `isWhole` | the owner has sent them in this session | the first time, answers begin to wait for the follower |
+/// | `have` is set | the follower has confirmed them | answers up to that version may leave |
+/// | `isComplete` | the partition map lists the replica | the follower may become the next owner |
 struct FollowerProgress: FollowerEvidence {
   let id: NodeID
   /// Whether the partition map lists the follower's replica as complete. Otherwise the replica is still being made.
@@ -19,7 +26,7 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var isWhole = false
   /// Whether the follower was ever sent all entries. From then on, changes wait for it, since the partition map may
   /// list its replica as complete at any moment.
-  private var hasJoined = false
+  private var wasEverWhole = false
   private var number: UInt64 = 0
   /// The term of the latest owner, as far as the follower was told of it.
   private var announcedEpoch: PlacementMap.Version?
@@ -51,8 +58,8 @@ struct FollowerProgress: FollowerEvidence {
     self.isComplete = isComplete
   }
 
-  /// Whether a change is confirmed to its caller only once this follower has it.
-  var isInSync: Bool { isComplete || hasJoined }
+  /// Whether answers wait for this follower. That begins before it has confirmed anything.
+  var isInSync: Bool { isComplete || wasEverWhole }
   /// Whether the follower still has to confirm changes that were sent to it.
   var isAwaited: Bool { !sent.isEmpty }
   /// When the oldest message was sent that the follower has left unconfirmed for longer than a lease; nil without one.
@@ -103,7 +110,7 @@ struct FollowerProgress: FollowerEvidence {
       size += key.count + (entry?.value?.count ?? 0)
     }
     isWhole = missing.isEmpty
-    hasJoined = hasJoined || isWhole
+    wasEverWhole = wasEverWhole || isWhole
     defer { isReset = false }
     let notes = isWhole ? replica.results.all : []
     var patch = patch(of: partition, replica, entries: entries, notes: notes, at: now)

@@ -27,7 +27,8 @@ extension PartitionOwner {
     }
     if let note = local.replica.results[id] {
       return answer(
-        id, note.outcome, .ofAllAttempts, needs: .write(note.version), isForMajority: isForMajority, &local, in: &context)
+        id, note.outcome, .ofAllAttempts, needs: .write(note.version), isForMajority: isForMajority, &local,
+        in: &context)
     }
     if local.replica.mayHaveForgotten(call, at: context.now) {
       return answer(id, .notApplied(.forgotten), verdict, needs: .nothing, &local, in: &context)
@@ -109,7 +110,7 @@ extension PartitionOwner {
     // The caller has chosen an answer from the owner alone, and accepts that a failover loses the write.
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
     write(entry, under: call.key, for: [note], mayWait: isAnsweredAtOnce, &local, in: &context)
-    let need: AnswerRule.Need = isAnsweredAtOnce ? .nothing : .write(entry.version)
+    let need: AnswerRule.Need = isAnsweredAtOnce ? .ownerOnly : .write(entry.version)
     let isForMajority = traits.contains(.isAnsweredByMajority)
     answer(id, note.outcome, .ofAllAttempts, needs: need, isForMajority: isForMajority, &local, in: &context)
   }

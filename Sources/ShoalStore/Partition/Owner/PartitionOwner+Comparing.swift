@@ -48,7 +48,8 @@ extension PartitionOwner {
   }
 
   private mutating func fetch(
-    from source: NodeID, after comparison: ReplicaComparison, _ local: inout LocalReplica, in context: inout StoreContext
+    from source: NodeID, after comparison: ReplicaComparison, _ local: inout LocalReplica,
+    in context: inout StoreContext
   ) {
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place

@@ -8,23 +8,23 @@ import ShoalCore
 /// comparing ─▶ catchingUp ─▶ beginningTerm ─▶ serving          an owner may begin with catchingUp
 /// ```
 ///
-/// The phase never goes back: a member that gets the partition again is a new owner. The simulator checks these
-/// invariants:
+/// The phase never goes back: each transition names the phase that it leaves, and a member that gets the partition
+/// again is a new owner. The simulator checks these invariants:
 ///
 /// - While the owner compares, no follower has a session, and no answer waits.
 /// - Before the owner serves, it has carried out no write, so only reads wait.
 /// - From the beginning of its term, `firstVersion` ≤ `settled` ≤ `last`. Here `last` is the version of the latest
-///   write, and all replicas in sync have every write up to `settled`.
-/// - In its term, a follower's `have` is at most `last`. It is at least `settled`, unless no write has been settled yet.
-/// - No answer waits for a version above `last`.
+///   write, and `settled` the latest that all replicas in sync had at one time.
+/// - In its term, a follower that has confirmed all entries has every write up to `settled`, and none beyond `last`.
+/// - No answer waits for a version above the replica's `end`.
 ///
 /// Methods get this member's replica of the partition as `local`.
 struct PartitionOwner {
   enum Phase {
     /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
     case comparing(ReplicaComparison)
-    /// The owner has every acknowledged write. It sends the followers what they lack, and waits until the lease of a
-    /// former owner has ended.
+    /// The owner has every acknowledged write, unless a cluster without a quorum has split. It sends the followers what
+    /// they lack, and waits until the lease of a former owner has ended.
     case catchingUp
     /// The owner waits until all complete replicas have stored the first version of its term, which belongs to no write.
     case beginningTerm(firstVersion: UInt64)
@@ -43,8 +43,8 @@ struct PartitionOwner {
   /// Version of the map that made this member the owner of the partition.
   let ownerEpoch: PlacementMap.Version
   private(set) var phase: Phase
-  /// Whether the partition lacks the second complete replica that a quorum demands. In any phase, a frozen owner takes
-  /// no write and settles none, and it does not begin to serve.
+  /// Whether the partition lacks the second complete replica that a quorum demands. In any phase, a frozen owner refuses
+  /// the writes of callers, and does not begin to serve. It still expires and merges entries, but settles no write.
   private(set) var isFrozen = false
   /// The other members that have the partition, or are getting it.
   var followers: [FollowerProgress] = []
@@ -89,7 +89,7 @@ struct PartitionOwner {
   }
 
   /// Follows the end of the comparison.
-  mutating func beginCatchingUp() { phase = .catchingUp }
+  mutating func beginCatchingUp() { if case .comparing = phase { phase = .catchingUp } }
 
   /// Begins the term, and then begins to serve, as soon as each step is safe.
   mutating func advancePhase(_ local: inout LocalReplica, in context: inout StoreContext) {
