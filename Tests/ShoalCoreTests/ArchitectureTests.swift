@@ -4,7 +4,7 @@ import Testing
 /// The page on the architecture, against the sources that it names.
 @Suite struct ArchitectureTests {
   private static func declares(_ member: Substring, in source: Source) -> Bool {
-    let beginnings = ["func \(member)(", "func \(member)<", "var \(member):"]
+    let beginnings = ["func \(member)(", "func \(member)<", "var \(member):", "enum \(member) {"]
     return source.code.contains { line in beginnings.contains(where: line.contains) }
   }
 
