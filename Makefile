@@ -173,7 +173,7 @@ behaviour: ## Run the last release's own black-box tests and examples against th
 	@.ci/install-field
 	@.ci/check-behaviour $(LAST_RELEASE) $(RELEASE)
 
-embedding: ## Run README's first example in a new package that gets Shoal by a git URL and a version, without traits.
+embedding: ## Run the example Hello in a new package that gets Shoal by a git URL and a version, without traits.
 	@scripts/install
 	@.ci/try-embedding
 

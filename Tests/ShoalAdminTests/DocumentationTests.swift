@@ -38,6 +38,7 @@ struct DocumentationTests {
   @Test(
     "the code in the documentation is what the tests and the examples run",
     arguments: [
+      ("README.md", "Tests/SystemTests/Library/ReadmeExampleTests.swift"),
       ("docs/tutorials/EMBEDDING.md", "Tests/SystemTests/Library/EmbeddingExampleTests.swift"),
       ("docs/tutorials/EMBEDDING.md", "Tests/SystemTests/Library/MessageExampleTests.swift"),
       ("docs/guides/MESSAGES.md", "Tests/ShoalTests/ByteCodableTests.swift"),
@@ -67,12 +68,11 @@ struct DocumentationTests {
     for example in examples { #expect(page.contains("```swift\n\(example)\n```")) }
   }
 
-  @Test(
-    "the first program for a newcomer is the smallest example", arguments: ["README.md", "docs/tutorials/EMBEDDING.md"])
-  func smallest(page: String) throws {
+  @Test("the first program of the tutorial is the smallest example")
+  func smallest() throws {
     let source = try Self.text("Examples/Hello/main.swift")
     let code = source[(try #require(source.range(of: "import "))).lowerBound...]
-    #expect(try Self.text(page).contains("```swift\n\(code)```"))
+    #expect(try Self.text("docs/tutorials/EMBEDDING.md").contains("```swift\n\(code)```"))
   }
 
   @Test("Swift understands the package that EMBEDDING.md shows")
@@ -90,7 +90,7 @@ struct DocumentationTests {
 
   @Test("every link in the documentation leads to a file, and to a heading where it names one")
   func links() throws {
-    for page in try ["README.md", "CHANGELOG.md", "bench/RESULTS.md"] + Self.pages().map({ "docs/\($0)" }) {
+    for page in try ["README.md", "CHANGELOG.md", "bench/RESULTS.md", "bench/results/README.md"] + Self.pages().map({ "docs/\($0)" }) {
       for match in try Self.text(page).matches(of: /\]\(([^)#: ]*)(?:#([^)]+))?\)/) {
         let here = Self.root.appendingPathComponent(page)
         let target = match.1.isEmpty ? here : here.deletingLastPathComponent().appendingPathComponent(String(match.1))

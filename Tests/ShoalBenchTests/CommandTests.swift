@@ -67,34 +67,29 @@ import Testing
     #expect(Set(SeriesEntry.results.map(\.name)).count == SeriesEntry.results.count)
   }
 
-  @Test("the pages of results are what the goals and the kept reports give, and all reports come from a quiet machine")
+  @Test("README's figures and the pages of results are what the goals and the kept reports give, and all reports come from a quiet machine")
   func published() throws {
     let folder = "\(ProjectFile.root)/bench/results"
     for file in try FileManager.default.contentsOfDirectory(atPath: folder)
-    where ![ReportsPage.fileName, ResultsPage.templateName].contains(file) {
+    where file != ReportsPage.fileName && !file.hasSuffix(".md.in") {
       #expect(SeriesEntry.results.contains { "\($0.name).json" == file }, "the pages leave out \(file)")
       #expect(try Report(path: "\(folder)/\(file)").flaw == nil)
     }
-    let results = try SavedResults(folder: folder)
-    let template = try ProjectFile.text("bench/results/\(ResultsPage.templateName)")
-    let pages = [
-      ("bench/RESULTS.md", try ResultsPage.text(of: template, from: results)),
-      ("bench/results/\(ReportsPage.fileName)", ReportsPage(results).text),
-    ]
+    let pages = try PublishedPages.all(from: folder)
+    #expect(pages.map(\.path).contains("\(ProjectFile.root)/README.md") && pages.count == 3)
     for (path, text) in pages {
-      let isCurrent = try ProjectFile.text(path) == text
+      let isCurrent = try String(contentsOfFile: path, encoding: .utf8) == text
       #expect(isCurrent, "write \(path) again: make bench ARGS=\"results --only none\"")
       let prose = text.replacing(/```[^`]*```|`[^`]*`|\]\([^)]*\)/, with: "")
       #expect(prose.matches(of: /\w+_\w+/).map(\.0) == [])
     }
   }
 
-  @Test("RESULTS.md shows each figure once, and lists every missed goal")
+  @Test("RESULTS.md shows each figure once")
   func complete() throws {
-    let template = try ProjectFile.text("bench/results/\(ResultsPage.templateName)")
-    let figures = template.matches(of: /\{\{(?!commands|missed)[^}]*\}\}/).map(\.0)
+    let template = try ProjectFile.text("bench/results/RESULTS.md.in")
+    let figures = template.matches(of: /\{\{(?!commands)[^}]*\}\}/).map(\.0)
     #expect(Dictionary(grouping: figures) { $0 }.filter { $0.value.count > 1 }.map(\.key) == [])
-    #expect(template.contains("{{missed}}"))
   }
 
   private static func report(_ scenario: String, _ metric: String, _ value: String, unit: String = "1") -> Data {

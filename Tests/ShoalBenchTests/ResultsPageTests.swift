@@ -5,14 +5,13 @@ import Testing
 
 /// The placeholders in the template of RESULTS.md.
 @Suite struct ResultsPageTests {
-  /// Fills in a template from one report, whose goal has a bound of 10 s.
-  private func page(_ template: String, median: String = "17.417", runs: String = "17.417") async throws -> String {
+  /// Fills in a template from one report.
+  private func page(_ template: String) async throws -> String {
     let report = """
       {"scenario": "converge", "command": "shoal-bench converge", "transport": "loopback", "nodes": 2, "seed": 1,
        "runs": 5, "preset": "lan", "machine": "two cores", "version": "0.1.0",
        "markdown": "| fault | time |\\n|---|---|\\n| cut | 1 |\\n| cut twice | 2 |\\n",
-       "goal_runs": {"time_to_one_view.p50": [\(runs)]},
-       "metrics": {"time_to_one_view": {"n": 5, "p50": \(median), "max": 987.6, "unit": "s"}}}
+       "metrics": {"time_to_one_view": {"n": 5, "p50": 17.417, "max": 987.6, "unit": "s"}}}
       """
     return try await withFolder { folder in
       try Data(report.utf8).write(to: URL(fileURLWithPath: "\(folder)/join-at-once-2000.json"))
@@ -43,25 +42,9 @@ import Testing
     #expect(text.contains("Shoal 0.1.0 on two cores"))
   }
 
-  @Test(
-    "a missed goal is listed once, by its prefix or else at the end", arguments: ["join-at-once-2000/time", "store"])
-  func missed(prefix: String) async throws {
-    let parts = try await page("{{missed \(prefix)}} end: {{missed}}").components(separatedBy: "end:")
-    #expect(parts.map { $0.contains("Goal: ≤ 10 s. Measured: 17.4 s.") } == [prefix != "store", prefix == "store"])
-  }
-
-  @Test("a goal that an earlier run has missed shows that run, and does not repeat the page's figure")
-  func earlierRun() async throws {
-    let text = try await page("{{join-at-once-2000 time_to_one_view}} {{missed}}", median: "9", runs: "11, 9")
-    #expect(text.contains("Goal: ≤ 10 s. Earlier runs: 11 s.\n"))
-  }
-
-  @Test("real and simulated goals are counted apart")
-  func counts() async throws {
-    let (all, text) = try await (Goal.all, page("{{counts}}"))
-    let simulated = all.count { $0.isSimulated }
-    let real = all.count - simulated
-    #expect(text.contains("#real-goals) | \(real) | 0 | 1 | 0 | \(real - 1) |"))
-    #expect(text.contains("#simulated-goals) | \(simulated) | 0 | 0 | 0 | \(simulated) |"))
+  @Test("the releases are those of the reports that the page has used")
+  func releases() async throws {
+    #expect(try await page("{{releases}}.") == ".\n")
+    #expect(try await page("{{join-at-once-2000 time_to_one_view}} with {{releases}}") == "17.4 s with 0.1.0\n")
   }
 }

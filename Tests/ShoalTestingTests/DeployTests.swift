@@ -85,8 +85,8 @@ import Testing
     #expect(failure?.description.contains(yields ? "without a pause" : "a task of node-0 has kept the thread") == true)
   }
 
-  @Test("the first example of README runs repeatably, and follows a failover and a restart")
-  func readme() async throws {
+  @Test("the example Hello runs repeatably, and follows a failover and a restart")
+  func hello() async throws {
     func play() async throws -> [String] {
       let printed = SeenTexts()
       return try await TestCluster.run(members: 2) { _ in

@@ -7,7 +7,7 @@ struct GoalsCommand: ParsableCommand {
     commandName: "goals",
     abstract: "Measure every simulated goal, and print its bound, its result and its command.",
     discussion: """
-      Exits 0 also when goals are missed, unless --strict or --hold is given. bench/RESULTS.md also has the goals for real sockets.
+      Exits 0 also when goals are missed, unless --strict or --hold is given. bench/results/README.md also has the goals for real sockets.
       Example: shoal-bench goals --quick --only N=1000
       """)
 

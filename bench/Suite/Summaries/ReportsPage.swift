@@ -7,8 +7,13 @@ package struct ReportsPage {
   package static let fileName = "README.md"
 
   private let results: SavedResults
+  private let misses: String
 
-  package init(_ results: SavedResults) { self.results = results }
+  /// - Parameter misses: the section that says why goals are missed.
+  package init(_ results: SavedResults, misses: String = "") {
+    self.results = results
+    self.misses = misses.isEmpty ? "" : "\n" + misses
+  }
 
   package var text: String {
     let simulated = results.verdicts.filter(\.goal.isSimulated)
@@ -23,6 +28,7 @@ package struct ReportsPage {
       [Results](../RESULTS.md) is the page to read first: it explains the figures and what limits them. \
       Here, `n` counts the samples, and N the members. Real members run in one process, and agents are separate processes.
 
+      \(counts)
       ## Real goals
 
       A goal is met when the latest three separate runs meet it, and missed when one of them misses it. \
@@ -34,8 +40,19 @@ package struct ReportsPage {
       A simulated goal needs one run, because every repetition gives the same figure. \
       The goals that `make goals` measures are under [Simulated clusters](#simulated-clusters).
 
-      \(table(simulated.filter { !hasSection($0) }))\(sections(simulated: simulated.filter(hasSection)))
+      \(table(simulated.filter { !hasSection($0) }))\(misses)\(sections(simulated: simulated.filter(hasSection)))
       """
+  }
+
+  /// The numbers of real and of simulated goals, by outcome.
+  private var counts: String {
+    let outcomes: [Goal.Verdict.Outcome] = [.met, .missed, .unconfirmed, .notMeasured]
+    let rows = [("real", false), ("simulated", true)].map { title, isSimulated in
+      let verdicts = results.verdicts.filter { $0.goal.isSimulated == isSimulated }
+      let counts = [verdicts.count] + outcomes.map { outcome in verdicts.count { $0.outcome == outcome } }
+      return ["[\(title)](#\(title)-goals)"] + counts.map { "\($0)" }
+    }
+    return ChartTextFormatter.markdown([["goals", "all", "met", "missed", "too few runs", "not measured"]] + rows)
   }
 
   /// A table of goals, whose titles lead to their measurements. The missed goals come first.

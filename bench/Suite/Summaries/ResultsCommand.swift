@@ -79,7 +79,7 @@ struct ResultsCommand: ParsableCommand {
   @Option(
     help: """
       The folder that keeps the reports, and their tables in README.md. \
-      If it has the template RESULTS.md.in, RESULTS.md is written beside the folder.
+      Its templates become RESULTS.md beside the folder, and the figures of the project's README.
       """)
   var folder = "bench/results"
 
@@ -229,12 +229,7 @@ struct ResultsCommand: ParsableCommand {
   }
 
   private func writePages() throws {
-    let results = try SavedResults(folder: folder)
-    try Terminal.write(Data(ReportsPage(results).text.utf8), to: "\(folder)/\(ReportsPage.fileName)")
-    guard let template = FileManager.default.contents(atPath: "\(folder)/\(ResultsPage.templateName)") else { return }
-    let page = try ResultsPage.text(of: String(decoding: template, as: UTF8.self), from: results)
-    let path = URL(fileURLWithPath: folder).deletingLastPathComponent().path + "/RESULTS.md"
-    try Terminal.write(Data(page.utf8), to: path)
+    for (path, text) in try PublishedPages.all(from: folder) { try Terminal.write(Data(text.utf8), to: path) }
   }
 }
 #endif

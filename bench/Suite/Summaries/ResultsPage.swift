@@ -2,35 +2,26 @@
 import Foundation
 import ShoalCharts
 
-/// RESULTS.md: a template in Markdown, whose placeholders are filled in from the saved reports.
+/// A page of results, such as RESULTS.md: a template in Markdown, whose placeholders are filled in from the saved reports.
 ///
 /// | placeholder | becomes |
 /// |---|---|
 /// | `{{REPORT METRIC}}` | the median of a metric; `METRIC.max`, `.mean` or `.p99` choose another statistic |
 /// | `{{table REPORT ROW; ROW}}` | these rows of the report's own table, or all rows if none is named |
 /// | `{{commands}}` | the command, release and machine of each report used since the last `{{commands}}` |
-/// | `{{missed PREFIX PREFIX}}` | the missed goals whose `REPORT/BOUND` begins with a prefix |
-/// | `{{missed}}` | the missed goals that the page has not listed yet |
-/// | `{{counts}}` | the numbers of real and of simulated goals, by outcome |
+/// | `{{releases}}` | the releases of the reports used since then |
 package struct ResultsPage {
-  /// The name of the template in the folder of the reports.
-  package static let templateName = "RESULTS.md.in"
-
   private let results: SavedResults
   /// The entries whose figures the page has used since the last list of commands.
   private var sources: [SeriesEntry] = []
-  /// The figures that the page shows so far, as `REPORT/METRIC.STATISTIC`.
-  private var shown: Set<String> = []
-  /// The missed goals that the page has not listed yet.
-  private var unlisted: [Goal.Verdict]
 
   /// Fills in a template. A figure of a report that is not saved yet becomes a dash.
   ///
   /// - Throws: `StepFailure` if a placeholder names an unknown report, metric or row.
   package static func text(of template: String, from results: SavedResults) throws -> String {
-    var page = ResultsPage(results: results, unlisted: results.verdicts.filter { $0.outcome == .missed })
+    var page = ResultsPage(results: results)
     let text = try template.replacing(/\{\{([^ }]+) ?([^}]*)\}\}/) { try page.fill(String($0.1), String($0.2)) }
-    // A list without goals leaves blank lines.
+    // A table without a report leaves blank lines.
     return text.replacing(/\n{3,}/, with: "\n\n").trimmingCharacters(in: .newlines) + "\n"
   }
 
@@ -38,8 +29,7 @@ package struct ResultsPage {
     switch word {
     case "table": try table(rest)
     case "commands": commands()
-    case "missed": missed(rest.split(separator: " "))
-    case "counts": counts
+    case "releases": Set(sources.compactMap { results.reports[$0.name]?.version }).sorted().joined(separator: ", ")
     default: try figure(rest, of: word)
     }
   }
@@ -47,7 +37,7 @@ package struct ResultsPage {
   /// Returns a saved report, and notes it for the next list of commands.
   private mutating func use(_ name: String) throws -> Report? {
     guard let entry = SeriesEntry.results.first(where: { $0.name == name }) else {
-      throw StepFailure("\(Self.templateName) names the unknown report '\(name)'.")
+      throw StepFailure("A template names the unknown report '\(name)'.")
     }
     if !sources.contains(where: { $0.name == name }) { sources.append(entry) }
     return results.reports[name]
@@ -58,9 +48,8 @@ package struct ResultsPage {
     let statistic = Figures.names.first { words.hasSuffix(".\($0)") }
     let metric = statistic.map { String(words.dropLast($0.count + 1)) } ?? words
     guard let figures = report.metrics[metric] else {
-      throw StepFailure("\(Self.templateName) names the metric '\(metric)', which the report '\(name)' lacks.")
+      throw StepFailure("A template names the metric '\(metric)', which the report '\(name)' lacks.")
     }
-    shown.insert("\(name)/\(metric).\(statistic ?? "p50")")
     return Self.rounded(figures[statistic ?? "p50"], unit: figures.unit)
   }
 
@@ -69,7 +58,7 @@ package struct ResultsPage {
     guard let lines = try use(name)?.markdown?.split(separator: "\n") else { return "" }
     let rows = try words.dropFirst(name.count + 1).split(separator: "; ").map { title in
       guard let row = lines.first(where: { $0.hasPrefix("| \(title) |") }) else {
-        throw StepFailure("\(Self.templateName) names the row '\(title)', which the report '\(name)' lacks.")
+        throw StepFailure("A template names the row '\(title)', which the report '\(name)' lacks.")
       }
       return row
     }
@@ -91,37 +80,6 @@ package struct ResultsPage {
       }
     }
     return lists.map { "\($0.heading)\n\($0.items)" }.joined(separator: "\n\n")
-  }
-
-  private mutating func missed(_ prefixes: [Substring]) -> String {
-    func isChosen(_ verdict: Goal.Verdict) -> Bool {
-      prefixes.isEmpty || prefixes.contains { "\(verdict.goal.source ?? "")/\(verdict.goal.bound)".hasPrefix($0) }
-    }
-    let items = unlisted.filter(isChosen).map(item)
-    unlisted.removeAll(where: isChosen)
-    return items.isEmpty
-      ? "" : "**Missed goals**, with the results that the table lacks:\n\n" + items.joined(separator: "\n")
-  }
-
-  /// A missed goal with its bound, and the result of each run. A result that the page shows already is not repeated.
-  private func item(for verdict: Goal.Verdict) -> String {
-    let (goal, expectation) = (verdict.goal, verdict.expectation)
-    let unit = expectation.metric.unit
-    let isShown = goal.over == nil && shown.contains("\(goal.source ?? "")/\(goal.key).\(expectation.figure)")
-    let runs = verdict.values.dropLast(isShown ? 1 : 0).map { Self.rounded($0, unit: unit) }
-    let results = runs.isEmpty ? "" : " \(isShown ? "Earlier runs" : "Measured"): \(runs.joined(separator: "; "))."
-    let bound = "\(expectation.boundText.prefix { $0 != " " }) \(Self.rounded(expectation.bound, unit: unit))"
-    return "- \(goal.title): \(verdict.cells[1]). Goal: \(bound).\(results)"
-  }
-
-  private var counts: String {
-    let outcomes: [Goal.Verdict.Outcome] = [.met, .missed, .unconfirmed, .notMeasured]
-    let rows = [("real", false), ("simulated", true)].map { title, isSimulated in
-      let verdicts = results.verdicts.filter { $0.goal.isSimulated == isSimulated }
-      let counts = [verdicts.count] + outcomes.map { outcome in verdicts.count { $0.outcome == outcome } }
-      return ["[\(title)](results/\(ReportsPage.fileName)#\(title)-goals)"] + counts.map { "\($0)" }
-    }
-    return ChartTextFormatter.markdown([["goals", "all", "met", "missed", "too few runs", "not measured"]] + rows)
   }
 
   /// A figure for a reader: three digits of a time, size or rate, and minutes for the length of a build.
