@@ -74,6 +74,15 @@ extension ActorIdentity: Codable {
 /// with the old and the new name call each other's methods, if these keep their names, labels and names of types.
 public protocol NamedActor {
   /// The type's name on the wire: up to 64 bytes of UTF-8 without "/" and "@", equal in all programs.
+  ///
+  /// After you rename an actor's type or module, and keep its `actorName`, these names still matter for calls between
+  /// the two releases:
+  ///
+  /// | type | rule |
+  /// |---|---|
+  /// | arguments and results | They must keep their unqualified names, such as `Item` in `Shop.Cart.Item`. |
+  /// | `@Resolvable` protocols, and types that are passed to generic methods | They must keep their fully qualified names. |
+  /// | errors | They arrive with their type if it is declared in the actor, or at the top level of its module. |
   static var actorName: String { get }
 }
 

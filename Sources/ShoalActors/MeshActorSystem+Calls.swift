@@ -21,8 +21,9 @@ extension MeshActorSystem {
 
   /// Runs `body` in a method of an actor, and cancels it when the method's caller gives up or the actor stops.
   ///
-  /// Methods are not cancelled otherwise. Use this for waits that only serve the caller, such as a long poll. Let the
-  /// error leave the method: if the method has changed nothing, its call is then retried at the next instance.
+  /// Methods are not cancelled otherwise. Use this for waits that only serve the caller, such as a long poll, which
+  /// would stay in the mailbox after its caller has gone. Let the error leave the method: if the method has changed
+  /// nothing, its call is then retried at the next instance.
   ///
   /// ```swift
   /// distributed func next() async throws -> Event {

@@ -28,6 +28,31 @@ public import Tracing
 /// Errors of a method arrive with their type, if they are `Codable`. All other failures are an `ActorCallError`, which
 /// says whether the method may have run. Calls that have certainly not run are retried until the timeout, unless the
 /// actor's mailbox is full. A method that has begun runs to its end, also when its caller gives up or its key moves.
+///
+/// ## Timeouts and cancellation
+///
+/// A call has had a *side effect* once it has updated a `Persisted` value or called an actor. Shoal never drops or
+/// retries it by itself after that. When a caller times out or is cancelled, the effect depends on how far its call is:
+///
+/// | the call | effect |
+/// |---|---|
+/// | has not started | It is dropped. |
+/// | waits in `update` behind other updates, and has had no side effect | It is dropped, and `update` throws `CancellationError`. |
+/// | waits in `actorSystem.whileCallerWaits { … }` | That closure is cancelled. |
+/// | runs any other code | The method runs to its end. |
+///
+/// ## Local calls
+///
+/// A call to an actor in the caller's own process is not encoded. So a value that cannot be encoded fails only when the
+/// actor happens to be remote. Once the method runs, a local call has no timeout, unless `withCalls` sets one.
+///
+/// Calls take a slower path for generic methods, on other systems than Linux, and with Swift 6.4.
+///
+/// ## Handovers
+///
+/// While an actor moves to another member, new calls wait for the old instance's running methods. One of those methods
+/// may itself be waiting for an actor that calls back. To avoid that deadlock, the old instance still takes calls from
+/// the actors that it waits for.
 public final class MeshActorSystem: DistributedActorSystem {
   /// Identity of an actor.
   public typealias ActorID = ActorIdentity

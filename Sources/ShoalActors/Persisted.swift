@@ -26,6 +26,12 @@ import Synchronization
 ///
 /// The value of `Cart` "user:7" above is also in `mesh.store("Cart.items", of: [Item].self)`, under the key "user:7".
 /// Only the actor should change it.
+///
+/// A release may find a stored property that it cannot decode, such as a new enum case. It logs that, and reads the
+/// property's value from the default. The stored value is kept, and an update that would overwrite it fails.
+///
+/// If the default has no value for the property, as for a nil optional or an element of an array, the actor fails with
+/// `cannotStart` in that release.
 public final class Persisted<Value: Codable & Sendable>: Sendable {
   private struct State {
     var value: Value

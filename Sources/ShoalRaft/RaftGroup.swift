@@ -16,6 +16,24 @@ public struct RaftOutcome<Output: Sendable>: Sendable {
 ///
 /// The methods of this type are for the simulator's `World`, and for components that contain a group. Each call returns
 /// a number, and ends with a `RaftOutcome`.
+///
+/// ## Comparing replicas
+///
+/// Replicas compare checksums of their states at each new term, which begins with an election, and every 10 s while
+/// commands arrive. Above 1 MiB of state they do so less often. Only replicas of one `machineVersion` are compared.
+///
+/// | case | result |
+/// |---|---|
+/// | A replica has drifted, and was not compared yet. | It answers from its own state. |
+/// | A replica differs from the majority. | It stops serving until the leader's snapshot has replaced its state. Health reports that. |
+/// | That replica's release cannot read the snapshot. | It goes on answering from its own state. |
+/// | No state has a majority. | Nothing is replaced, and health reports that. Restore the state that you trust. |
+///
+/// ## Voters with empty disks
+///
+/// Initial voters that start with empty disks cannot tell whether the group is new. So before they start a group, they
+/// ask up to 256 other members whether it exists. If one has its log, they join as learners. If no member with a log is
+/// reachable, they start a new group.
 public struct RaftGroup<Machine: RaftStateMachine>: PluginComponent {
   public static var name: String { "raft." + Machine.name }
   public static var needsStateFile: Bool { true }

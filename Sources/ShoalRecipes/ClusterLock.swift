@@ -31,6 +31,9 @@ public struct LockLostError: Error, CustomStringConvertible {
 /// A process that is paused for longer than `lease` loses the lock unnoticed. When it runs again, its task is
 /// cancelled, but may act once more before that. Pass the fencing token to the resource that the lock protects, and
 /// refuse lower tokens there.
+///
+/// A task that the holder has started does not share the lock, and waits like any other. If the holder awaits that
+/// task, both wait for ever, so the task logs a warning after one lease.
 public struct ClusterLock: Sendable {
   private let name: String
   private let lease: Duration

@@ -18,6 +18,29 @@ public import ShoalSecurity
 ///
 /// The client can publish and subscribe to topics, use the cluster's stores, and look up which members own which keys:
 /// see `publish(_:to:timeout:options:)`, `subscribe(to:)`, `store(_:of:)` and `placement`.
+///
+/// ## Sessions and topics
+///
+/// A member cannot connect to a client, but a client reconnects by itself. Their session ends when the client closes,
+/// or stays away for `messaging.clientTimeout` (10 s). With members other than its home member, it also ends after
+/// `messaging.idleTimeout` (1 min) without a message.
+///
+/// A client's topics pass through a *forwarding member*, and a *standby member* buffers them in case the first fails.
+///
+/// | situation | what happens |
+/// |---|---|
+/// | The forwarding member leaves, dies or freezes. | The standby takes over within 3 s. Nothing is lost. |
+/// | Both members fail within about 5 s. | The client reports a gap. |
+/// | The forwarding member loses publications itself. | The client reports a gap. |
+/// | The client is slower than the publishers. | A member buffers 16 MiB for all its clients together. Beyond that, the client reports a gap. |
+/// | The forwarding member dies during the client's `publish`. | The error's `mayHaveArrived` is true. Publishing again may deliver a duplicate. |
+/// | The client has just changed its forwarding member. | Its own publications can arrive out of order, also in a causal topic. |
+///
+/// - **With a `.total` subscription**, a gap also calls `onOrderBroken`. A client can change sides in a network
+///   partition without a quorum. It then calls `onOrderBroken` only if the new side's order is behind its own position.
+/// - **Subscribers see the forwarding member as the publisher.** So a `.latest` topic keeps one value for that member
+///   and all its clients together.
+/// - **Clients do not receive publications** whose size is within 1 KiB of `messaging.messageLimit`.
 public final class MeshClient: MessageSender, ClockedSender {
   /// The identity of this client. Each `MeshClient` gets a new random one.
   public let id: NodeID

@@ -32,14 +32,24 @@ extension Mesh {
   /// A body that ignores its cancellation continues after the term. Get a fresh `fencingToken()` before each action
   /// that must not happen after the term. A body that throws `.notCoordinating`, because it gets no token, runs again
   /// in the next term, or in this one if the lease is renewed after all. An expired lease alone does not end the term,
-  /// so it cancels nothing. A member that leaves or steps down cancels `body` first, and waits for it before the term ends:
-  /// for half of the timeout of `leave`, and otherwise for 5 s.
+  /// so it cancels nothing.
   ///
   /// Any other error ends the job on this member, which stays the coordinator. The error is logged, and `health` reports
   /// it until the job is started again from the same line. `whileCoordinating(retryAfter:upTo:_:)` runs a failed job again instead.
   ///
   /// Returns when this member has stopped. In a service of swift-service-lifecycle, it also cancels `body` and returns
   /// as soon as graceful shutdown begins, with or without `cancelWhenGracefulShutdown` around it.
+  ///
+  /// Before the next term begins, the coordinator cancels `body`, and waits for it:
+  ///
+  /// | the term ends because | the wait is at most |
+  /// |---|---|
+  /// | the member leaves | half of the timeout of `leave`, so 5 s by default |
+  /// | the member steps down, or the policy chooses another | 5 s, in which it issues no fencing tokens |
+  /// | its lease is lost, two coordinators meet after a network partition, it is drained with a timeout of 0, or an operator runs `shoal elect` | none |
+  ///
+  /// If `body` runs beyond the wait, the member logs a warning, and the job overlaps with its successor's. Fencing
+  /// tokens protect your resource then.
   ///
   /// - Parameters:
   ///   - file: identifies the job, together with `line`. Leave both at their defaults.

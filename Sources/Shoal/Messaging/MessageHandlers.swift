@@ -13,6 +13,9 @@ import Synchronization
 ///
 /// This is a value type: a copy has handlers of its own. A later handler for the same messages replaces the earlier
 /// one.
+///
+/// A member can send to itself. If the handler of such a message sends to its own member again while the queue is full,
+/// it gets `.outboxFull` instead of waiting. Only that handler could make room, so it would wait for ever.
 public struct MessageHandlers: Sendable {
   typealias TopicHandler = @Sendable (TopicMessage) async throws -> Void
   typealias OrderHandler = @Sendable (TopicPosition) async -> Void

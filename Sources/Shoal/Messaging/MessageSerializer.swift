@@ -13,6 +13,11 @@ public protocol MessageSerializer: Sendable {
 }
 
 /// Encodes and decodes values as JSON, with Foundation, except values of `ByteCodable` types. The default.
+///
+/// - `Optional.some(nil)` arrives as nil, because JSON has only one `null`. Use an enum to tell the two apart.
+/// - A subscriber of the type `[UInt8]` or `[UInt8]?` decodes bytes that happen to be a value's encoding, such as
+///   `[1]`, because a publisher may have encoded them itself. So does a message handler with `named:`. A handler
+///   without a type gets all bytes as they are.
 public struct JSONMessageSerializer: MessageSerializer {
   /// Creates a serializer with the defaults of `JSONEncoder` and `JSONDecoder`.
   public init() {}

@@ -17,6 +17,33 @@ public import ShoalStore
 /// Members that run adjacent releases share entries. A type may get new properties if they are optional, or if
 /// `defaults` are set. A value that cannot be read causes an error in `get`. When many entries are read, it is left out
 /// and logged once.
+///
+/// ## Values of other releases
+///
+/// An *unknown field* is a field of a stored JSON value that the running release's type lacks, usually because a newer
+/// release has added it.
+///
+/// `update`, an `EntryUpdate`, `onConflict` and a job's `schedule` keep unknown fields. `set` drops them.
+///
+/// In an array, Shoal must first recognise which stored element a written one stands for. **Give elements an `id`
+/// field** to make that certain:
+///
+/// | the written element | keeps its unknown fields |
+/// |---|---|
+/// | is unchanged | yes |
+/// | has changed, and has the same `id` | yes |
+/// | has changed, and has no `id` | only if it follows the same element as before, and at least half of its fields are unchanged. A similar new element in that position inherits the fields too. |
+///
+/// `defaults` does not apply inside arrays, so a new property of an element must be optional.
+///
+/// A value that a release cannot decode at all has these effects:
+///
+/// | reader | effect |
+/// |---|---|
+/// | `get`, `update` | They throw. |
+/// | listings, watches | They skip the value, and log that. `checkedChanges()` reports it, and `bytes.keys()` lists its key. |
+/// | `ClusterSettings` | It keeps its last good value. `replace(with:)` overwrites the unreadable one. |
+/// | `JobScheduler` | The member offers the job to other members, whose release may read it. |
 public struct Store<Value: Codable & Sendable>: Sendable {
   /// The store's entries as bytes, with settings for calls, such as the timeout.
   public var bytes: ByteStore

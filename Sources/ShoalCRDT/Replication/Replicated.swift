@@ -28,6 +28,42 @@ extension Mesh {
 }
 
 /// This member's replica of a CRDT; see `Mesh.replicated(_:of:onDisk:sizeLimit:)`. Use it from any thread.
+///
+/// ## Runs and compaction
+///
+/// A *run* is the writes of one process within one day. A member begins a new run with its first write after a restart,
+/// or when its run is a day old. A run is named after the time at which it began, by the member's clock.
+///
+/// A value keeps 20 to 40 bytes of metadata for each run. In an `ORMap` of counters, each counter has that metadata,
+/// while the counters of a `CounterMap` share it. So a `CounterMap` is also the better choice when member names keep
+/// changing.
+///
+/// *Compaction* replaces the metadata of old runs by one span of time, in which every write counts as seen. A write
+/// from that span that arrives later looks like a removed write, and is dropped.
+///
+/// | member names | metadata that is kept | a write is lost if |
+/// |---|---|---|
+/// | stay the same | 9 runs for each name that has written; up to 18 if there are 32 or more names | Its member restarts without the write, and then begins 8 more runs without reaching any replica that has it. |
+/// | keep changing | the names of the last 16 days, or the last 64 names if these are more | The replicas that have it stay cut off for over a week, while 32 new names write on the other side. |
+///
+/// **A clock that is far behind can also lose a write.** If a member's clock shows a time that is already compacted,
+/// its new run falls into that span, and the other replicas drop its writes. This affects only writes before `load()`
+/// has returned. Afterwards the member knows the span, and names its run after a later time.
+///
+/// The member reports dropped writes in its health, and logs the first 100. Not every report is a real loss. A write
+/// that another member overwrote while this one was away looks the same, and is reported too.
+///
+/// ## Sizes and files
+///
+/// - `sizeLimit` is by default 1 MiB for a value, and 4 MiB for a presence. It can be at most a quarter of
+///   `messaging.messageLimit`.
+/// - Beyond the limit, you can still remove elements and keys. But a removal inside a map's value is a write of that
+///   value, and can fail with `tooLarge`.
+/// - Each member checks only its own updates, so concurrent updates can merge to a value beyond the limit. If it
+///   exceeds `messaging.messageLimit`, new members cannot load it.
+/// - If the file of `onDisk` is unreadable, the member logs that, and does not overwrite it.
+/// - `restore(_:)` refuses a backup that is damaged, that has entries which this release cannot decode, or that is so
+///   old that a compaction would drop writes.
 public struct Replicated<Value: CRDT>: Sendable {
   let replicator: Replicator<Value>
 

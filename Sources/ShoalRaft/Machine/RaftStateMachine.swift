@@ -3,6 +3,9 @@ import Shoal
 /// The state that a Raft group replicates. Every replica applies the same commands in the same order.
 ///
 /// Use a value type. `apply` runs on the member's event loop, so it must return quickly and never block.
+///
+/// A snapshot can have JSON fields that the running release does not know. An older release passes them on in its own
+/// snapshots. A release with a higher `machineVersion` drops them.
 public protocol RaftStateMachine: Sendable {
   /// A change of the state.
   associatedtype Command: Codable & Sendable
@@ -34,12 +37,23 @@ public protocol RaftStateMachine: Sendable {
   /// Whether a copy of the machine shares no mutable state with the original. Then snapshots are made from a copy, off
   /// the event loop. Read from the initial state, and from each copy until it is false once. Default: true for a
   /// `Codable` value in which reflection finds no class instance.
+  ///
+  /// | machine | snapshots are made | replicas are compared |
+  /// |---|---|---|
+  /// | a `Codable` struct or enum without class instances | from a copy, off the event loop | at any size |
+  /// | any other, including a struct from the moment that it holds a class instance | on the event loop, which is blocked meanwhile | up to 256 KiB of state |
+  ///
+  /// If a copy of your machine shares no mutable state with the original, return true. The first row then applies to
+  /// it.
   var hasValueSemantics: Bool { get }
 
   /// Returns a checksum of a snapshot that is equal for equal states; nil if replicas are not to be compared.
   ///
   /// Default: for JSON, a checksum that ignores the order of fields and of elements; otherwise nil. With the default,
   /// replicas of a `Codable` machine also compare which key of a dictionary has which value.
+  ///
+  /// The default ignores the order within arrays, because Swift encodes a `Set` in a different order in each process.
+  /// Implement this method if your snapshot is not JSON, or if the order of an array must be compared.
   static func checksum(ofSnapshot snapshot: [UInt8]) -> UInt64?
 }
 
