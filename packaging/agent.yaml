@@ -5,7 +5,7 @@
 # Keep it beside the state file. The agent then cannot start, and take itself for a new member, while that volume is missing.
 key-file: /var/lib/shoal/cluster.key
 
-# State that must survive a restart.
+# State that must survive a restart. For stores on disk, replace this line by "data-dir: /var/lib/shoal", which keeps the same state file.
 state: /var/lib/shoal/state
 
 # Seed nodes: any live members. The first agent of a cluster needs none.
