@@ -66,7 +66,7 @@ RUN_STEPS = exec env TEST="$(TEST)" SERIAL=$(SERIAL) LOAD='$(LOAD)' LAST_RELEASE
 
 .DEFAULT_GOAL := help
 .PHONY: help demo demo-agent agent standalone install install-bench shoal-bench instrument build example quick test test-only test-build last-release field upgrade behaviour
-.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories history-search budget diagnosis ageing baseline planted-bugs bench bench-full goals ablation rivals format lint
+.PHONY: allocations embedding swiftbuild openapi sim campaign scenarios histories history-search budget diagnosis ageing reference baseline planted-bugs bench bench-full goals ablation rivals format lint
 .PHONY: check check-demo-build check-instrument nightly package docs clean
 
 help: ## List the targets.
@@ -233,6 +233,9 @@ ageing: test-build ## Check that members stop growing amid ever new names, over 
 planted-bugs: ## Check that the tests find each bug of Tests/Support/PlantedBugs; ONLY=NAME selects some. Takes half an hour.
 	@scripts/install
 	@.ci/planted-bugs '$(ONLY)'
+
+reference: test-build ## Write the reference of commands, settings, metrics and routes again, from the program.
+	SHOAL_WRITE_REFERENCE=1 $(TEST) --filter GeneratedPageTests
 
 baseline: test-build ## Record the protocol's behaviour again after an intended change; tests compare against this baseline.
 	SHOAL_WRITE_BASELINE=1 $(TEST) --filter BaselineTests

@@ -90,7 +90,9 @@ struct DocumentationTests {
 
   @Test("every link in the documentation leads to a file, and to a heading where it names one")
   func links() throws {
-    for page in try ["README.md", "CHANGELOG.md", "bench/RESULTS.md", "bench/results/README.md"] + Self.pages().map({ "docs/\($0)" }) {
+    for page in try ["README.md", "CHANGELOG.md", "bench/RESULTS.md", "bench/results/README.md"]
+      + Self.pages().map({ "docs/\($0)" })
+    {
       for match in try Self.text(page).matches(of: /\]\(([^)#: ]*)(?:#([^)]+))?\)/) {
         let here = Self.root.appendingPathComponent(page)
         let target = match.1.isEmpty ? here : here.deletingLastPathComponent().appendingPathComponent(String(match.1))

@@ -24,8 +24,7 @@ struct SettingsReferenceTests {
       return [value.formatted(.number.locale(Locale(identifier: "en_US"))), "\(value >> 20) MiB"]
     case let value as Bool: return ["\(value)"]
     case let value as CoordinatorPolicy: return ["`.\(value.name)`"]
-    case is Quorum: return ["`.none`"]
-    default: return ["never", "none"]
+    default: return ["nil", "none"]
     }
   }
 
@@ -52,23 +51,21 @@ struct SettingsReferenceTests {
   @Test("CONFIGURATION.md has every setting of a node with its default, and those that differ between presets")
   func settings() throws {
     let page = try Self.page("reference/CONFIGURATION")
-    let rows = Dictionary(
-      page.matches(of: /(?m)^\| `(\w+\.\w+)` \| ([^|]*?) \| ([^|]*?) \| ([^|]*?) \|/).map {
-        ($0.1, [$0.2, $0.3, $0.4])
-      },
-      uniquingKeysWith: { $0 + $1 })
+    func cells(_ row: Substring) -> [String] { row.split(separator: " | ").map(String.init) }
+    let rows = Dictionary(page.matches(of: /(?m)^\| `(\w+\.\w+)` \| (.*) \|$/).map { ($0.1, cells($0.2)) }) { $0 + $1 }
     let (lan, wan, local) = (Self.settings(.lan), Self.settings(.wan), Self.settings(.local))
     #expect(lan.count > 50)
     for (name, value) in lan {
-      let cells = rows[name[...]]?.map(String.init) ?? []
-      let (far, near) = (texts(for: wan[name] as Any), texts(for: local[name] as Any))
-      let differs = far != texts(for: value) || near != texts(for: value)
+      let cells = rows[name[...]] ?? []
+      let (usual, far, near) = (texts(for: value), texts(for: wan[name] as Any), texts(for: local[name] as Any))
+      let meaning = try #require(cells.last, "\(name)")
+      let isStated = usual.contains { text in
+        [".", ",", ":", ";"].contains { meaning.contains("Default \(text)\($0)") }
+      }
+      #expect(isStated, "the doc comment of \(name) lacks its default \(value)")
       // The table of presets stands first.
-      #expect(cells.count == (differs ? 6 : 3), "\(name)")
-      guard cells.count == (differs ? 6 : 3) else { continue }
-      #expect(texts(for: value).contains(cells[differs ? 3 : 0]), "\(name): \(value)")
-      if differs { #expect(texts(for: value).contains(cells[0]) && far.contains(cells[1]) && near.contains(cells[2])) }
+      let presets = far != usual || near != usual ? [usual, far, near] : []
+      #expect(cells.count == presets.count + 1 && zip(presets, cells).allSatisfy { $0.contains($1) }, "\(name)")
     }
-    #expect(rows.keys.filter { lan[String($0)] == nil } == [])
   }
 }

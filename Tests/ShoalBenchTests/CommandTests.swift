@@ -67,7 +67,9 @@ import Testing
     #expect(Set(SeriesEntry.results.map(\.name)).count == SeriesEntry.results.count)
   }
 
-  @Test("README's figures and the pages of results are what the goals and the kept reports give, and all reports come from a quiet machine")
+  @Test(
+    "README's figures and the pages of results are what the goals and the kept reports give, and all reports come from a quiet machine"
+  )
   func published() throws {
     let folder = "\(ProjectFile.root)/bench/results"
     for file in try FileManager.default.contentsOfDirectory(atPath: folder)

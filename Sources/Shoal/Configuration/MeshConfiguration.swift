@@ -54,7 +54,8 @@ public struct MeshConfiguration: Sendable {
   public var seedHeaders: [String: String] = [:]
   /// How long the command of an `exec:` seed may take, 1 s to 10 min. Default 5 s.
   public var seedCommandTimeout: Duration = .seconds(5)
-  /// The member's role. Default `member`.
+  /// The member's role. An observer never coordinates, votes or keeps data. `coordination.role` declares servers and
+  /// workers. Default `member`.
   public var role = MemberRole.member
   /// Key-value labels of this member that all members see; at most 512 bytes in total. With an
   /// `identity`, the limit is 350 bytes, and each tag counts 4 bytes more.

@@ -17,6 +17,7 @@ paths:
       operationId: listMembers
       tags: [Members]
       summary: Lists the known members.
+      description: The live ones come first. Pages are sorted by id, and each but the last has a nextPageToken.
       parameters:
         - $ref: "#/components/parameters/tag"
         - $ref: "#/components/parameters/trusted"
@@ -36,6 +37,7 @@ paths:
       operationId: explainMember
       tags: [Members]
       summary: Explains a member's status.
+      description: The answer has the evidence, and for a live member its health check and its drain.
       parameters:
         - $ref: "#/components/parameters/member"
       responses:
@@ -65,6 +67,7 @@ paths:
       operationId: drainMember
       tags: [Members]
       summary: Drains a member.
+      description: It then gets no calls, and hands its work over.
       parameters:
         - $ref: "#/components/parameters/member"
         - $ref: "#/components/parameters/timeout"
@@ -129,6 +132,7 @@ paths:
       operationId: getSelf
       tags: [Members]
       summary: "Returns the agent's own record, versions and counters."
+      description: With a quorum, the answer has the cluster's UID.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Self"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -137,6 +141,7 @@ paths:
       operationId: getDetails
       tags: [Members]
       summary: "Asks up to 100 members for their load, clocks and memory."
+      description: The answer also counts their actors.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Details"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -153,6 +158,7 @@ paths:
       operationId: getIncident
       tags: [Members]
       summary: "Collects what members have seen, and names the outage and its likely causes."
+      description: It looks back for up to a week.
       parameters:
         - {name: since, in: query, schema: {type: number, minimum: 1, maximum: 604800, default: 3600}, description: How far to look back.}
         - {name: until, in: query, schema: {type: number, minimum: 0, maximum: 604800, default: 0}, description: How many seconds ago the examined time ends.}
@@ -186,6 +192,7 @@ paths:
       operationId: reload
       tags: [Members]
       summary: Reloads the configuration file.
+      description: The answer names the changes that were applied, and those that are waiting for a restart.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Reload"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -194,6 +201,7 @@ paths:
       operationId: join
       tags: [Members]
       summary: Adds a seed node.
+      description: The agent joins the cluster of the member at that address.
       parameters:
         - {name: seed, in: query, required: true, schema: {type: string}, description: "HOST:PORT."}
       responses:
@@ -303,6 +311,7 @@ paths:
       operationId: getHistory
       tags: [Events]
       summary: Returns the events of the last 24 hours.
+      description: That includes events from before this agent started.
       parameters:
         - {name: after, in: query, schema: {type: integer, format: int64, minimum: 0}, description: "Only events after this time, in milliseconds since 1970."}
       responses:
@@ -331,6 +340,7 @@ paths:
       operationId: getTerms
       tags: [Coordination]
       summary: Lists the recent terms.
+      description: The oldest comes first.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Terms"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -374,6 +384,7 @@ paths:
       operationId: elect
       tags: [Coordination]
       summary: "Forces an election, and returns at the next term."
+      description: It returns after 10 s at the latest.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Election"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -404,6 +415,7 @@ paths:
       operationId: broadcast
       tags: [Messages]
       summary: "Sends the body to all other members, or publishes it."
+      description: The answer tells which members have acknowledged it.
       parameters:
         - $ref: "#/components/parameters/order"
         - $ref: "#/components/parameters/causal"
@@ -418,6 +430,7 @@ paths:
       operationId: listen
       tags: [Messages]
       summary: "Streams a line for each message, and an empty line after 5 s."
+      description: With topics, order must match the publisher's.
       parameters:
         - $ref: "#/components/parameters/order"
         - $ref: "#/components/parameters/causal"
@@ -447,6 +460,7 @@ paths:
       operationId: findKey
       tags: [Placement]
       summary: Returns a key's partition and replicas.
+      description: The owner comes first.
       parameters:
         - $ref: "#/components/parameters/key"
         - {name: store, in: query, schema: {type: string}, description: "The key's store, if that has a home region."}
@@ -458,7 +472,7 @@ paths:
       operationId: listStores
       tags: [Stores]
       summary: Lists the stores that have entries.
-      description: This reads all entries of the cluster.
+      description: This reads all entries of the cluster, so it takes as long as a backup.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/StoreList"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -549,6 +563,7 @@ paths:
       operationId: beginRestore
       tags: [Recovery]
       summary: Begins a restore.
+      description: Check the whole file first, as shoal restore does.
       parameters:
         - $ref: "#/components/parameters/backup"
         - {name: version, in: query, required: true, schema: {type: integer, format: int64, minimum: 0}, description: From the backup's last block.}
@@ -583,6 +598,7 @@ paths:
       operationId: getRecovery
       tags: [Recovery]
       summary: "Reports what the cluster has lost, or waits for."
+      description: That covers voters, partitions, and the files with entries that were set aside.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         "404": {description: "The agent has no placement, and names one that has.", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
@@ -592,6 +608,7 @@ paths:
       operationId: acceptDataLoss
       tags: [Recovery]
       summary: Goes on without the lost members and their data.
+      description: The answer is the report of losses, or 409 if a step fails.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -600,6 +617,7 @@ paths:
       operationId: acknowledgeLosses
       tags: [Recovery]
       summary: Ends the report of losses.
+      description: The answer is the report of losses, or 409 if a step fails.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -626,6 +644,7 @@ paths:
       operationId: takeLock
       tags: [Locks]
       summary: "Takes a lock, or with a token renews it."
+      description: The answer has the fencing token and timeLeft.
       parameters:
         - $ref: "#/components/parameters/lock"
         - $ref: "#/components/parameters/wait"
@@ -653,6 +672,7 @@ paths:
       operationId: takeLimit
       tags: [Limits]
       summary: Counts one use if a rate limit allows it.
+      description: A refusal has retryAfter, and the header Retry-After.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: api}
         - {name: limit, in: query, required: true, schema: {type: integer, format: int64, minimum: 1}, description: The uses in each span.}
@@ -667,7 +687,7 @@ paths:
       operationId: scheduleJob
       tags: [Jobs]
       summary: Schedules the body as a job.
-      description: "It replaces a job with that id, but a recurring one keeps its due time."
+      description: "It replaces a job with that id, but a recurring one keeps its due time, so each program can schedule it at its start. A worker that runs the replaced job goes on."
       parameters:
         - $ref: "#/components/parameters/scheduler"
         - $ref: "#/components/parameters/job"
@@ -705,6 +725,7 @@ paths:
       operationId: renewJob
       tags: [Jobs]
       summary: "Begins a job's lease anew, and returns the worker's next token."
+      description: The new token replaces the old one.
       parameters:
         - $ref: "#/components/parameters/scheduler"
         - $ref: "#/components/parameters/job"
@@ -749,6 +770,7 @@ paths:
       operationId: setRetention
       tags: [Durable topics]
       summary: Replaces a topic's retention.
+      description: It limits the publications by number, size and age. Without bytes, the size limit is 16 MiB.
       parameters:
         - $ref: "#/components/parameters/topic"
         - {name: count, in: query, schema: {type: integer, format: int64, minimum: 1}}
@@ -771,6 +793,7 @@ paths:
       operationId: publish
       tags: [Durable topics]
       summary: "Appends the body, of up to 512 KiB."
+      description: The answer has its offset.
       parameters:
         - $ref: "#/components/parameters/topic"
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
@@ -812,7 +835,7 @@ paths:
       operationId: acknowledgeBatch
       tags: [Durable topics]
       summary: Marks a batch as done.
-      description: It is safe to repeat.
+      description: It is safe to repeat, at any agent.
       parameters:
         - $ref: "#/components/parameters/topic"
         - $ref: "#/components/parameters/consumer"
@@ -862,6 +885,7 @@ paths:
       operationId: listKeys
       tags: [Keys]
       summary: Lists the cluster's encryption keys.
+      description: The answer has their IDs, and the members that have not acknowledged them.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Keys"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -898,6 +922,7 @@ paths:
       operationId: listIdentities
       tags: [Identities]
       summary: Lists the members' certificates.
+      description: The answer also says whether identities are required, and which members are not ready.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Identities"}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -977,7 +1002,7 @@ components:
     topic: {name: topic, in: path, required: true, schema: {type: string}, example: orders, description: "1 to 200 bytes without a slash."}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, example: billing}
     keyID: {name: id, in: path, required: true, schema: {type: string}, description: An encryption key's ID.}
-    wait: {name: wait, in: query, schema: {type: number, minimum: 0, maximum: 60}, description: The longest wait. Default none.}
+    wait: {name: wait, in: query, schema: {type: number, minimum: 0, maximum: 60}, description: "The longest wait, up to 60. Default none."}
     pageSize: {name: pageSize, in: query, schema: {type: integer, minimum: 1}, description: Returns one page of at most this size.}
     pageToken: {name: pageToken, in: query, schema: {type: string}, description: "The nextPageToken of the page before, from any agent."}
     under: {name: under, in: query, schema: {type: string}, description: Only keys with this prefix.}

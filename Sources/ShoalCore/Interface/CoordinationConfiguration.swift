@@ -16,8 +16,8 @@ public struct CoordinationConfiguration: Sendable, Hashable {
   /// 100,000. With 1, a rolling deploy does not lengthen the wait. The first election waits without a limit.
   public var settleLimitFactor: Int = 5
 
-  /// The voters. A coordinator needs the votes of a majority of them. Default none. Give all servers the same quorum.
-  /// A member without one learns the quorum of its cluster, and is a worker there.
+  /// The voters, at most 31. A coordinator needs the votes of a majority of them. Default none. Give all servers the
+  /// same quorum. A member without one learns the quorum of its cluster, and is a worker there.
   public var quorum = Quorum.none
   /// Declares this member a server or a worker. A worker ignores `quorum`, `policy` and `leaseTime`. Default nil: the
   /// member is a server if it has a quorum, is eligible, and has a state file and placement where other voters do.

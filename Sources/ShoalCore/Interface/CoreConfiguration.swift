@@ -72,8 +72,8 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// Time from one probe to the next. Default 1 s, 10 ms to 1 h. A lower value detects failures sooner, but sends more
   /// datagrams.
   public var probeInterval: Duration = .seconds(1)
-  /// How long a ping waits for its ack before other members are asked to ping as well. Default 500 ms; must be below
-  /// `probeInterval`.
+  /// How long a ping waits for its ack before other members are asked to ping as well. It applies only until round-trip
+  /// times have been measured. Default 500 ms; must be below `probeInterval`.
   public var probeTimeout: Duration = .milliseconds(500)
   /// Number of other members that are asked to ping a silent member. Default 3, range 0 to 16.
   public var indirectProbeCount: Int = 3
@@ -128,18 +128,18 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
 
 /// Settings for gossip, which spreads updates about members.
 public struct GossipConfiguration: Sendable, Hashable {
-  /// Interval at which new updates are sent in datagrams of their own, besides piggybacking on other datagrams. Default
-  /// 200 ms, 10 ms to 1 h.
+  /// Time between rounds of random gossip, which takes over when broadcast trees are overloaded. Default 200 ms, 10 ms
+  /// to 1 h.
   public var interval: Duration = .milliseconds(200)
-  /// Number of random members that get fresh updates per interval. Default 3, range 0 to 16. With 0, updates only
-  /// piggyback on other datagrams.
+  /// Number of random members that get fresh updates in a round of random gossip. It rarely matters. Default 3, range 0
+  /// to 16. With 0, updates only piggyback on other datagrams.
   public var fanout: Int = 3
   /// Factor for repeated updates: each member sends an update `retransmitMultiplier` × ⌈log10(members + 1)⌉ times.
   /// Default 4, range 1 to 100.
   public var retransmitMultiplier: Int = 4
   /// Longest datagram before encryption, in bytes. Default 1,184, range 1,100 to 4,000. The largest update must fit,
-  /// and the datagram must not exceed the path's MTU minus 93 bytes. The default passes every IPv6 path, which carries
-  /// at least 1,280 bytes.
+  /// and the datagram must not exceed the path's MTU minus 73 bytes, or 93 with IPv6. The default passes every IPv6
+  /// path, which carries at least 1,280 bytes.
   public var datagramBytes: Int = 1_184
 
   /// Makes the default settings.
@@ -148,13 +148,14 @@ public struct GossipConfiguration: Sendable, Hashable {
 
 /// Settings for joining, anti-entropy (repair of views that differ), and tombstones of dead members.
 public struct MembershipConfiguration: Sendable, Hashable {
-  /// How long one attempt to join may take, from the connection to the whole member list. Default 5 s, at least 100 ms.
+  /// How long one attempt to join may take, from the connection to the whole member list. Later attempts get up to four
+  /// times as long. Default 5 s, 100 ms to 1 h.
   public var joinTimeout: Duration = .seconds(5)
   /// The wait after a failed attempt to join; doubles up to `joinRetryLimit`, with jitter. Default 500 ms, at least 10
   /// ms.
   public var joinRetryInterval: Duration = .milliseconds(500)
   /// The longest wait between attempts to join or to reach a seed node that is not among the members. Default 30 s, not
-  /// below `joinRetryInterval`.
+  /// below `joinRetryInterval`, at most 1 day.
   public var joinRetryLimit: Duration = .seconds(30)
   /// How long a joiner looks for seed nodes that do not answer before it founds a cluster alone. Default nil, which
   /// means for ever. At least 1 s, at most 1 day.
@@ -172,7 +173,8 @@ public struct MembershipConfiguration: Sendable, Hashable {
   /// How long two differing member lists must stay unchanged before anti-entropy reconciles them. Default 300 ms.
   public var repairQuietTime: Duration = .milliseconds(300)
   /// How long the views of two members may differ before anti-entropy reconciles them, even while updates still arrive.
-  /// Default 2 s. With more than 1,000 members, it is 2 ms for each member while newcomers arrive, at most 10 s.
+  /// Default 2 s, not below `repairQuietTime`. With more than 1,000 members, it is 2 ms for each member while newcomers
+  /// arrive, at most 10 s.
   public var repairPatience: Duration = .seconds(2)
   /// TTL of a tombstone: how long a dead or left member is remembered. Default 24 h, at least 1 s.
   public var tombstoneLifetime: Duration = .seconds(86_400)

@@ -13,8 +13,9 @@ public struct MessagingConfiguration: Sendable, Hashable {
   public var outboxLimit = 8 << 20
   /// Bytes that may wait for all peers together until they are acknowledged. Default 64 MiB, not below `outboxLimit`.
   public var outboxLimitInAll = 64 << 20
-  /// Received bytes that the application has not taken yet, for each peer and lane. Default 1 MiB, 64 KiB to 256 MiB.
-  /// Beyond it, the peer stops sending in that lane. Incomplete messages do not count.
+  /// Received bytes that the application has not taken yet, for each peer and lane. A lane is a flow with an order of
+  /// its own, such as messages or bulk data. Default 1 MiB, 64 KiB to 256 MiB. Beyond it, the peer stops sending in
+  /// that lane. Incomplete messages do not count.
   public var receiveLimit = 1 << 20
   /// Bytes from all peers together that have arrived and that the application has not taken yet. Each connection gets
   /// an equal share. Requests that are being answered have a separate budget of this size, in which each also counts

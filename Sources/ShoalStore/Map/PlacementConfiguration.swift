@@ -13,14 +13,14 @@ public struct PlacementConfiguration: Sendable, Hashable {
   /// Whether the application keeps data by partition and copies it itself: see `Mesh.placement.moves`. Default false:
   /// the application has nothing to copy.
   public var keepsData = false
-  /// Memory for store entries on this member, in bytes: see `Mesh.store`. Default nil: the cluster has no stores. Set
-  /// it on all members or on none. A member that has reached the limit refuses new entries.
+  /// Memory for store entries on this member, in bytes, up to 1 PiB: see `Mesh.store`. Default nil: the cluster has no
+  /// stores. Set it on all members with placement, or on none. A member that has reached the limit refuses new entries.
   public var storeMemoryLimit: Int?
   /// Time for which an absent member keeps its partitions, so that a restart moves no data. Default 30 s, 0 to 1 hour.
   ///
   /// A partition without a living replica goes to another member at once, unless it holds data.
   public var returnTime: Duration = .seconds(30)
-  /// Time for which a partition waits when all members that have its entries on disk are away. Default 1 hour, 0 to 1
+  /// Time for which a partition waits when all members that have its entries on disk are away. Default 1 h, 0 to 1
   /// year, but never less than `returnTime`. With nil, the partition waits until an operator gives up on these members.
   ///
   /// After this time the partition restarts with the entries that living members have, or empty. `Mesh.health` reports
@@ -37,7 +37,7 @@ public struct PlacementConfiguration: Sendable, Hashable {
   /// none, at most 256.
   ///
   /// Each different home gets partitions of its own, a quarter as many as `partitions`. The first coordinator's setting
-  /// applies for the whole lifetime of a cluster, and all members must run Shoal 0.4 or later.
+  /// applies for the whole lifetime of a cluster.
   public var storeHomes: [String: StoreHome] = [:]
 
   /// Whether members keep store entries on disk as well as in memory.

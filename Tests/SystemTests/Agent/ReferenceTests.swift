@@ -3,7 +3,6 @@ import Programs
 import Shoal
 import ShoalAdmin
 import ShoalCore
-import ShoalStore
 import TestSupport
 import Testing
 import Yams
@@ -18,38 +17,6 @@ import Yams
     try await AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60)).perform("GET", path).body
   }
 
-  private var placement: PlacementConfiguration {
-    var placement = PlacementConfiguration()
-    placement.storeMemoryLimit = 1 << 20
-    return placement
-  }
-
-  @Test("METRICS.md has every metric with the text that an agent gives")
-  func metrics() async throws {
-    let text = try await AgentHarness.run(placement: placement) { agent in
-      try await agent.mesh.setTags(["role": "web"])
-      return String(decoding: try await get("/metrics", of: agent), as: UTF8.self)
-    }
-    let given = Dictionary(
-      text.matches(of: /# HELP (\S+) (.+)/).map { (String($0.1), String($0.2)) }, uniquingKeysWith: { $1 })
-    var listed = Dictionary(
-      try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)(?:\{[\w,]+\})?` \| (.+) \|/).map {
-        (String($0.1), String($0.2))
-      },
-      uniquingKeysWith: { $1 })
-    // Only with TLS, an identity, a health check or files.
-    for name in [
-      "admin_certificate_end_timestamp_seconds", "certificate_remaining_seconds", "certificate_validity_seconds",
-      "identities_required", "bans", "service_healthy", "health_checks_total", "health_check_failures_total",
-      "disk_sync_seconds", "disk_sync_errors_total",
-    ] {
-      #expect(listed.removeValue(forKey: "shoal_\(name)") != nil)
-    }
-    #expect(given.count > 100)
-    #expect(given.filter { listed[$0.key] != $0.value } == [:])
-    #expect(listed.filter { given[$0.key] == nil } == [:])
-  }
-
   @Test("the alerts and the dashboard use only metrics that exist")
   func monitoring() throws {
     let listed = Set(try Self.page("reference/METRICS").matches(of: /\| `(shoal_\w+)/).map(\.1))
@@ -60,9 +27,7 @@ import Yams
     }
   }
 
-  @Test(
-    "the OpenAPI description that an agent serves has every route with its query parameters, and HTTP_API.md every route"
-  )
+  @Test("the OpenAPI description that an agent serves has every route with its query parameters")
   func routes() async throws {
     try await AgentHarness.run { agent in
       let text = String(decoding: try await get("/v1/openapi.yaml", of: agent), as: UTF8.self)
@@ -82,7 +47,7 @@ import Yams
       let routes = Set(agent.server.routes)
       #expect(routes.count > 70 && routes.symmetricDifference(described.keys) == [])
       let listed = try Self.page("reference/HTTP_API").matches(of: /`(GET|PUT|POST|DELETE) (\/[^ `?]*)/)
-      #expect(routes.symmetricDifference(listed.map { "\($0.1) \($0.2)" }) == [])
+      #expect(listed.map { "\($0.1) \($0.2)" }.filter { !routes.contains($0) } == [])
 
       // A route names its parameters when it refuses an unknown one.
       let transport = AdminHTTPTransport(address: agent.server.address, timeout: .seconds(60))
@@ -124,14 +89,8 @@ import Yams
     }
   }
 
-  @Test("AGENT.md has every command, and TROUBLESHOOTING.md every exit status")
-  func commands() async throws {
-    let help = try await FinishedProgram.run([BuiltPrograms.shoal, "help"]).text
-    let commands = help.matches(of: /(?m)^  ([a-z]+) (?: |\n)/).map { String($0.1) }
-    #expect(commands.count > 20)
-    let page = try Self.page("reference/AGENT")
-    #expect(commands.filter { !page.contains("`shoal \($0)") } == [])
-
+  @Test("TROUBLESHOOTING.md has every exit status")
+  func exitStatuses() throws {
     let source = try ProjectFile.text("Sources/ShoalCLI/Support/CommandFailure.swift")
     let statuses = source.matches(of: /case \w+ = (\d+)/).map { String($0.1) }
     #expect(statuses.count > 5)

@@ -281,14 +281,6 @@ import Testing
       #expect(output.text == "a has the tags: zone=eu1\n", "\(output.errors)")
     }
   }
-
-  @Test("the table of settings in the documentation is the program's own")
-  func table() async throws {
-    let table = try await FinishedProgram.run([BuiltPrograms.shoal, "config", "options"]).text
-    #expect(table.contains("SHOAL_EXPECTED_SIZE"))
-    let text = try ProjectFile.text("docs/reference/CONFIGURATION.md")
-    #expect(text.contains(table), "run: shoal config options")
-  }
 }
 
 /// Whether the system describes its processes in /proc, which macOS does not.
