@@ -1,6 +1,7 @@
 import Foundation
 import Programs
 import ShoalCore
+import TestSupport
 import Testing
 
 /// What the documentation shows must be what is compiled.
@@ -153,9 +154,13 @@ struct SymbolDocumentationTests {
     struct Symbol: Decodable {
       struct Name: Decodable { let precise: String }
       struct Comment: Decodable {}
+      struct Availability: Decodable { let isUnconditionallyDeprecated: Bool? }
       let identifier: Name
       let pathComponents: [String]
       let docComment: Comment?
+      let availability: [Availability]?
+
+      var isDeprecated: Bool { availability?.contains { $0.isUnconditionallyDeprecated == true } ?? false }
     }
     let symbols: [Symbol]
   }
@@ -167,13 +172,23 @@ struct SymbolDocumentationTests {
     "$currentCorrelation",
   ]
 
-  @Test("no public symbol of the libraries is without documentation")
+  /// Expects that docs/Mesh.md names each member of `Mesh` that is not deprecated, and no other.
+  private static func expectGrouped(membersOfMeshIn path: String) throws {
+    let symbols = try JSONDecoder().decode(Graph.self, from: Data(contentsOf: URL(fileURLWithPath: path))).symbols
+    let members = symbols.filter { $0.pathComponents.count == 2 && $0.pathComponents[0] == "Mesh" && !$0.isDeprecated }
+    let names = members.map { $0.pathComponents[1].prefix { $0 != "(" } }.filter { $0.first?.isLowercase == true }
+    let grouped = try ProjectFile.text("docs/Mesh.md").matches(of: /- ``(\w+)``/).map(\.1)
+    #expect(Set(names).symmetricDifference(grouped) == [])
+  }
+
+  @Test("no public symbol of the libraries is without documentation, and the members of Mesh are grouped")
   func documented() async throws {
     try await withFolder { folder in
       let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .appendingPathComponent("../../.ci/symbols").standardizedFileURL.path
       let result = try await FinishedProgram.run([script, folder], environment: ProcessInfo.processInfo.environment)
       try #require(result.status == 0, "\(result.errors)")
+      try Self.expectGrouped(membersOfMeshIn: "\(folder)/Shoal.symbols.json")
       for module in ["Shoal", "ShoalCore", "ShoalSecurity", "ShoalAdmin", "ShoalSimulator"] {
         let data = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/\(module).symbols.json"))
         let symbols = try JSONDecoder().decode(Graph.self, from: data).symbols
