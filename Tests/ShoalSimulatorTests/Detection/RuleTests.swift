@@ -58,15 +58,15 @@ import Testing
     "members that crash while most others have just gone are found sooner by random probes", .enabled(if: isOptimised))
   func changingViews() throws {
     var total = Duration.zero
-    for seed in 1...20 as ClosedRange<UInt64> {
+    for seed in 1...40 as ClosedRange<UInt64> {
       let world = formed(60, seed: seed)
       for number in 10..<60 { world.leave("node-\(number)") }
       world.run(for: .milliseconds(200))
       world.crash("node-1")
       total += try #require(world.run(until: { $0.status(of: "node-1", at: "node-0") == .dead }, limit: .seconds(20)))
     }
-    // The mean is 1.06 s, and 1.27 s without the random probes.
-    #expect(total / 20 < .milliseconds(1_170))
+    // The mean is 0.68 s, and 1.02 s without the random probes.
+    #expect(total / 40 < .milliseconds(850))
   }
 
   @Test("joiners whose requests arrive at different times are admitted in few cohorts", .enabled(if: isOptimised))
