@@ -52,7 +52,8 @@ import Testing
       let row = page.split(separator: "\n").first { $0.contains("2,000 real members") } ?? ""
       #expect(row.hasSuffix("| \(cells) |"))
       let unmeasured = try Goal.all.count - (json == nil ? 0 : 1)
-      #expect(page.ranges(of: "| not measured |").count == unmeasured)
+      let goals = page.split(separator: "\n").filter { !$0.hasPrefix("| goals |") }
+      #expect(goals.count { $0.hasSuffix("| not measured |") } == unmeasured)
     }
   }
 
