@@ -4,15 +4,17 @@ public import Shoal
 
 /// The delivery order of the topics that a command names.
 struct TopicOptions: ParsableArguments {
+  // With a default value, the help would show that value's number.
   @Option(
-    name: .customLong("order"), help: "Delivery order of the topics; must match their publishers and subscribers.")
-  var stated = TopicOrder.fifo
+    name: .customLong("order"),
+    help: "Delivery order of the topics; must match their publishers and subscribers. Default fifo.")
+  var stated: TopicOrder?
 
   // Shoal 0.1 had these flags in place of `--order`.
   @Flag(help: .hidden) var causal = false
   @Flag(help: .hidden) var total = false
 
-  var order: TopicOrder { total ? .total : causal ? .causal : stated }
+  var order: TopicOrder { total ? .total : causal ? .causal : stated ?? .fifo }
 
   /// Throws an error for an order without a topic.
   ///
@@ -29,6 +31,8 @@ extension TopicOrder: ExpressibleByArgument {
   }
 
   public static var allValueStrings: [String] { allCases.map { "\($0)" } }
+  /// Without this, the help would show the raw values, which the command line does not take.
+  public static var allValueDescriptions: [String: String] { [:] }
   public var defaultValueDescription: String { "\(self)" }
 }
 #endif

@@ -1,4 +1,5 @@
 import Foundation
+import Testing
 
 /// The text of COMMANDS.md, from the help that the program dumps as JSON.
 enum CommandReference {
@@ -43,6 +44,10 @@ enum CommandReference {
     let program = try JSONDecoder().decode(Dump.self, from: Data(json.utf8)).command
     let commands = descendants(of: program, named: "shoal")
     let all = commands.flatMap { arguments(of: $0.command) }
+    for argument in all {
+      guard let values = argument.allValues, let usual = argument.defaultValue else { continue }
+      #expect(values.contains(usual), "the help of \(argument.usage) names a default that is none of its values")
+    }
     var common: [Argument] = []
     for argument in all where !common.contains(argument) && all.count(where: { $0 == argument }) >= commonCount {
       common.append(argument)
