@@ -27,7 +27,7 @@ public struct RaftOutcome<Output: Sendable>: Sendable {
 /// | A replica has drifted, and was not compared yet. | It answers from its own state. |
 /// | A replica differs from the majority. | It stops serving until the leader's snapshot has replaced its state. Health reports that. |
 /// | That replica's release cannot read the snapshot. | It goes on answering from its own state. |
-/// | No state has a majority. | Nothing is replaced, and health reports that. Restore the state that you trust. |
+/// | No state has a majority. | Nothing is replaced, and health reports that. Restore the state that you trust, as the manual's page on recovery says. |
 ///
 /// ## Voters with empty disks
 ///

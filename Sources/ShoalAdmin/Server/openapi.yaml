@@ -429,7 +429,7 @@ paths:
     post:
       operationId: listen
       tags: [Messages]
-      summary: "Streams a line for each message, and an empty line after 5 s."
+      summary: "Streams a line for each message, and an empty line after 5 s without one."
       description: With topics, order must match the publisher's.
       parameters:
         - $ref: "#/components/parameters/order"
@@ -601,7 +601,7 @@ paths:
       description: That covers voters, partitions, and the files with entries that were set aside.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
-        "404": {description: "The agent has no placement, and names one that has.", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
+        "404": {description: "The agent has no placement, and names one that has. It answers all the same if the quorum is lost.", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/recovery/accept-data-loss:
     post:
@@ -993,12 +993,12 @@ components:
         timed out.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
   parameters:
-    member: {name: name, in: path, required: true, schema: {type: string}, example: b, description: "A member's name, or at least the first eight digits of its ID."}
+    member: {name: name, in: path, required: true, schema: {type: string}, example: b, description: "Of a member: its name, or at least the first eight digits of its ID."}
     store: {name: store, in: path, required: true, schema: {type: string}, example: settings, description: "1 to 128 bytes without a slash."}
     key: {name: key, in: path, required: true, schema: {type: string}, example: colour, description: "Up to 512 bytes. It may contain slashes; a first, last or doubled one must be written as %2F."}
     lock: {name: name, in: path, required: true, schema: {type: string}, example: report}
     scheduler: {name: scheduler, in: path, required: true, schema: {type: string}, example: mail}
-    job: {name: id, in: path, required: true, schema: {type: string}, example: welcome, description: Any name but take.}
+    job: {name: id, in: path, required: true, schema: {type: string}, example: welcome, description: "Of a job: any name but take."}
     topic: {name: topic, in: path, required: true, schema: {type: string}, example: orders, description: "1 to 200 bytes without a slash."}
     consumer: {name: consumer, in: path, required: true, schema: {type: string}, example: billing}
     keyID: {name: id, in: path, required: true, schema: {type: string}, description: An encryption key's ID.}

@@ -11,7 +11,7 @@ public import Shoal
 /// The counters share their metadata, and an increment sends only itself. In an `ORMap` of `PNCounter`s, each key has
 /// metadata of its own, and sends all of it with each increment. Keys are compared byte by byte.
 ///
-/// Removals have two rules of their own:
+/// Removals have two rules of their own. `Replicated` says what a run is.
 ///
 /// - A removal wins over concurrent changes of runs that began before it. Changes of a run that begins later count.
 /// - A removed counter leaves a *tombstone*, a record of the removal, which takes the key and 12 bytes. It stays for

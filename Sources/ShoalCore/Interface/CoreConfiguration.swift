@@ -72,8 +72,8 @@ public struct FailureDetectionConfiguration: Sendable, Hashable {
   /// Time from one probe to the next. Default 1 s, 10 ms to 1 h. A lower value detects failures sooner, but sends more
   /// datagrams.
   public var probeInterval: Duration = .seconds(1)
-  /// How long a ping waits for its ack before other members are asked to ping as well. It applies only until round-trip
-  /// times have been measured. Default 500 ms; must be below `probeInterval`.
+  /// How long a ping outside of a probe waits for its ack, as when a member checks a dead one. Probes follow the
+  /// measured round trips, and use this time only in `.classic`. Default 500 ms; must be below `probeInterval`.
   public var probeTimeout: Duration = .milliseconds(500)
   /// Number of other members that are asked to ping a silent member. Default 3, range 0 to 16.
   public var indirectProbeCount: Int = 3
@@ -132,7 +132,7 @@ public struct GossipConfiguration: Sendable, Hashable {
   /// to 1 h.
   public var interval: Duration = .milliseconds(200)
   /// Number of random members that get fresh updates in a round of random gossip. It rarely matters. Default 3, range 0
-  /// to 16. With 0, updates only piggyback on other datagrams.
+  /// to 16. With 0, only broadcast trees and piggybacking remain.
   public var fanout: Int = 3
   /// Factor for repeated updates: each member sends an update `retransmitMultiplier` × ⌈log10(members + 1)⌉ times.
   /// Default 4, range 1 to 100.

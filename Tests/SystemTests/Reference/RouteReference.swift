@@ -17,19 +17,17 @@ enum RouteReference {
       }
     }
     let tables = sections.map { "## \($0.title)\n\n" + Markdown.table(["route", "does", "parameters"], $0.rows) }
-    let common = shared.compactMap { _, parameter in
-      parameter["description"]?.string.map { [name(of: parameter), Markdown.escaped($0)] }
-    }
+    let common = shared.map { [name(of: $0.value), meaning(of: $0.value)] }.filter { !$0[1].isEmpty }
     return (tables + ["## Common parameters\n\n" + Markdown.table(["parameter", "meaning"], common)])
       .joined(separator: "\n")
   }
 
-  /// The summary and the description of an operation, and its own statuses other than success.
+  /// The summary and the description of an operation, and its statuses besides the first, which is its usual success.
   private static func purpose(of operation: Node) -> String {
     var sentences = [operation["summary"]?.string, operation["description"]?.string].compactMap(\.self)
-    for (status, response) in operation["responses"]?.mapping ?? [:] {
-      guard let status = status.string.flatMap({ Int($0) }), status >= 300 else { continue }
-      sentences.append("**\(status):** \(response["description"]?.string ?? "")")
+    let responses = (operation["responses"]?.mapping ?? [:]).filter { $0.key.string != "default" }
+    for (status, response) in responses.dropFirst() {
+      sentences.append("**\(status.string ?? ""):** \(response["description"]?.string ?? "")")
     }
     return sentences.joined(separator: " ")
   }
@@ -42,12 +40,19 @@ enum RouteReference {
       if let key = parameter["$ref"]?.string?.split(separator: "/").last, let target = shared[String(key)] {
         if target["in"]?.string != "path" { common.append(name(of: target)) }
       } else if parameter["in"]?.string != "path" {
-        let values = parameter["schema"]?["enum"]?.array().compactMap(\.string).joined(separator: ", ")
-        let meaning = [values.map { "One of \($0)." }, parameter["description"]?.string].compactMap(\.self)
-        own.append(name(of: parameter) + (meaning.isEmpty ? "" : ": " + meaning.joined(separator: " ")))
+        let meaning = meaning(of: parameter)
+        own.append(name(of: parameter) + (meaning.isEmpty ? "" : ": \(meaning)"))
       }
     }
     return ([common.joined(separator: ", ")] + own).filter { !$0.isEmpty }.joined(separator: "<br>")
+  }
+
+  private static func meaning(of parameter: Node) -> String {
+    let schema = parameter["schema"]
+    let values = (schema?["enum"] ?? schema?["items"]?["enum"])?.array().compactMap(\.string).joined(separator: ", ")
+    let repeats = schema?["type"]?.string == "array" ? "Repeatable." : nil
+    let sentences = [parameter["description"]?.string, values.map { "One of \($0)." }, repeats].compactMap(\.self)
+    return Markdown.escaped(sentences.joined(separator: " "))
   }
 
   private static func name(of parameter: Node) -> String {

@@ -3,16 +3,16 @@ import ShoalCore
 public import ShoalStore
 
 extension MeshConfiguration {
-  /// How the application's keys are partitioned and replicated across the members. It must be the same on all members.
-  /// Default nil: keys are not placed. See `Mesh.placement`.
+  /// How the application's keys are partitioned and replicated across the members. It must be the same on all members
+  /// that have it; workers need none. Default nil: keys are not placed. See `Mesh.placement`.
   public var placement: PlacementConfiguration? {
     get { stores.placement }
     set { stores.placement = newValue }
   }
 
   /// Disk storage for this member's store entries, so that they survive a power loss of all members. Needs `stateFile`
-  /// and `placement.storeMemoryLimit`. Set it on all members or on none. Default nil: entries are only in memory. See
-  /// the product `ShoalDisk`.
+  /// and `placement.storeMemoryLimit`. Set it on all members with stores, or on none. Default nil: entries are only in
+  /// memory. See the product `ShoalDisk`.
   public var entryStorage: (any EntryStorage)? {
     get { stores.entryStorage }
     set { stores.entryStorage = newValue }
