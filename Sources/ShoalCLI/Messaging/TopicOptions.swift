@@ -14,7 +14,11 @@ struct TopicOptions: ParsableArguments {
   @Flag(help: .hidden) var causal = false
   @Flag(help: .hidden) var total = false
 
-  var order: TopicOrder { total ? .total : causal ? .causal : stated ?? .fifo }
+  var order: TopicOrder {
+    if total { return .total }
+    if causal { return .causal }
+    return stated ?? .fifo
+  }
 
   /// Throws an error for an order without a topic.
   ///
