@@ -601,7 +601,7 @@ paths:
       description: That covers voters, partitions, and the files with entries that were set aside.
       responses:
         "200": {description: OK, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
-        "404": {description: "The agent has no placement, and names one that has. It answers all the same if the quorum is lost.", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
+        "404": {description: "The agent has no placement, and names an agent with placement. If the quorum is lost, it returns the report instead.", content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}}
         default: {$ref: "#/components/responses/Error"}
   /v1/recovery/accept-data-loss:
     post:
