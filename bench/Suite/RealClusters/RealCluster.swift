@@ -163,8 +163,12 @@ final class RealCluster: Cluster {
       throw StepFailure(
         "After \(ChartTextFormatter.time(Self.limit)) the \(running.count) nodes had not converged.")
     }
+    let period = plan.configuration.detection.probeInterval
     // Within twenty probe periods, all updates of the joins have spread.
-    run(for: plan.configuration.detection.probeInterval * 20)
+    run(for: period * 20)
+    // Probes follow the wall clock, and the previous run has ended in step with them. Without a random wait, each
+    // run's fault would come equally long before a probe.
+    run(for: period * Double.random(in: 0..<1))
     guard oneView(limit: Self.limit) != nil else {
       throw StepFailure("The member lists diverged while the cluster was idle.")
     }
