@@ -252,7 +252,7 @@ bench: ## Run a benchmark tour of a few minutes, or your own command: make bench
 	@scripts/install
 	@.ci/build-workload e31c1dc5 $@ $(RELEASE)
 
-bench-full: .build/rivals/workload-0.5.0 build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
+bench-full: build standalone ## Measure all of bench/RESULTS.md, which takes hours; an interrupted run resumes: make bench-full ARGS="--only join-1000"
 	@[ -x .build/rivals/memberlist ] && [ -x .build/rivals/store-load ] || $(MAKE) rivals ONLY=go
 	.build/release/shoal-bench results $(ARGS)
 

@@ -17,7 +17,6 @@ struct BuildCommand: ParsableCommand {
       """)
 
   enum Job: String, CaseIterable, ExpressibleByArgument {
-    // `shoal-bench results` measures the jobs in this order, and a ratio needs its divisor first.
     case baseline
     case referenceAgent = "reference-agent"
     case referenceQuick = "reference-quick"
@@ -29,6 +28,13 @@ struct BuildCommand: ParsableCommand {
     case cachedCI = "ci-cached"
     case afterGreen = "ci-after-green"
     case afterRed = "ci-after-red"
+
+    /// The jobs that a page or a goal needs. `shoal-bench results` measures them in this order, so the divisor of a
+    /// ratio comes first.
+    static let published: [Job] = [
+      .demo, .referenceAgent, .agent, .releasedAgent, .picture, .referenceQuick, .quick, .swiftTest, .ci, .afterGreen,
+      .afterRed,
+    ]
 
     var command: String {
       switch self {

@@ -77,8 +77,6 @@ package struct ReportsPage {
     to confirm a suspicion. A member counts as declared dead if one member with a network declares it, \
     whether or not it was cut off itself.
     """,
-    "join-identities-1000":
-      "In the report of 0.5.0, the first of the goal's two results was noted without a saved report.",
     "memberlist-1000": "A system that has not converged after two minutes shows as never.",
     "store": "Each figure about a fault is from a single run.",
     "api": """
@@ -93,8 +91,7 @@ package struct ReportsPage {
     "message": """
     Both sides encrypt, and keep messages in order on one connection. Shoal also acknowledges messages, sends them again \
     after a reconnect, and calls a handler for each. The baseline does none of this: it writes and reads in batches, \
-    and counts the messages on its event loop. In the report of 0.5.0, the goals' second results come from \
-    `shoal-bench message --rounds 3`, and were noted without a saved report.
+    and counts the messages on its event loop.
     """,
   ]
 

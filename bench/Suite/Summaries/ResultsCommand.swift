@@ -124,8 +124,7 @@ struct ResultsCommand: ParsableCommand {
         "rest-1000", "1,000 idle real members", "steady --nodes 1000 --duration 60 --runs 1 --transport loopback"),
     ] + crashes + [
       SeriesEntry("message", "Messages beside SwiftNIO with TLS", "message --rounds 7"),
-      SeriesEntry(
-        "budget", "What a message, a request and a write cost", "budget --before .build/rivals/workload-0.5.0"),
+      SeriesEntry("budget", "What a message, a request and a write cost", "budget"),
       SeriesEntry(
         "store", "Stores beside other systems",
         "store --rounds 3 --seconds 3 --beside owner --beside disk --beside raft --beside redis --beside etcd --beside nats"
@@ -152,7 +151,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry("identities", "What identities cost", "identities"),
       SeriesEntry("crdt", "A replicated value", "crdt"),
     ]
-    + BuildCommand.Job.allCases.map {
+    + BuildCommand.Job.published.map {
       SeriesEntry("build-\($0.rawValue)", "Build and test times", "build \($0.rawValue)")
     }
 
