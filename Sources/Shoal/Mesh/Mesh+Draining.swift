@@ -36,7 +36,10 @@ extension Mesh {
       throw MeshError(.invalidConfiguration, "the reason has \(length) bytes, but may have \(DrainNote.reasonLimit)")
     }
     guard !persists || configuration.stateFile != nil else {
-      throw MeshError(.invalidConfiguration, "\(myself.name) has no state file (--state), so its drain cannot persist")
+      throw MeshError(
+        .invalidConfiguration,
+        "\(myself.name) has no state file, so a drain cannot persist, and none has begun; give it --data-dir (dataDirectory)"
+      )
     }
     try await perform(.drain(timeout: Nanoseconds(timeout))) { [driver] in
       driver.noteDrain { DrainNote(reason: reason ?? $0?.reason, persists: persists || $0?.persists == true) }

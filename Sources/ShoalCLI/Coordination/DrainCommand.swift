@@ -2,6 +2,7 @@
 import ArgumentParser
 import Foundation
 import ShoalAdmin
+import ShoalCore
 import ShoalInput
 import ShoalOptions
 
@@ -51,11 +52,13 @@ struct DrainCommand: AsyncParsableCommand {
       let first = try await agent.ask("to drain", timeout: .seconds(15)) {
         try await $0.drain(timeout: timeout, reason: reason, persists: persist)
       }
+      await warnIfLastInPool(first.name, by: client)
       return try await follow(first) { try await client.drainProgress() }
     }
     let first = try await agent.ask("to drain \(node)", timeout: .seconds(15)) {
       try await $0.drain(node, timeout: timeout, reason: reason, persists: persist)
     }
+    await warnIfLastInPool(first.name, by: client)
     var isKnown = false
     try await follow(first) {
       // The agent learns by gossip that the member drains, which may take a moment.
@@ -63,6 +66,15 @@ struct DrainCommand: AsyncParsableCommand {
       isKnown = isKnown || report.draining
       return isKnown ? report : first
     }
+  }
+
+  /// Warns if no other member with the drained member's tag `role` can take its calls.
+  private func warnIfLastInPool(_ name: String, by client: AdminClient) async {
+    let members = await client.livingMembers()
+    guard let role = members.first(where: { $0.name == name })?.tags["role"], !role.isEmpty else { return }
+    let others = members.filter { $0.name != name && $0.tags["role"] == role }
+    guard !others.contains(where: \.isAvailable) else { return }
+    StandardError.say("No other member with role=\(role) is available. \"shoal undrain \(name)\" ends the drain.")
   }
 
   /// Time without progress after which the command stops waiting for a handover.
@@ -134,10 +146,26 @@ struct UndrainCommand: AsyncParsableCommand {
       let report = try await agent.ask("to undrain \(node)", timeout: .seconds(15)) {
         try await $0.drain(node, timeout: nil)
       }
-      return try StandardOutput.say(report, asJSON: json, or: report.sentence)
+      return try await say(report)
     }
-    let report = try await agent.ask("to undrain", timeout: .seconds(15)) { client in try await client.undrain() }
-    try StandardOutput.say(report, asJSON: json, or: report.sentence)
+    try await say(agent.ask("to undrain", timeout: .seconds(15)) { client in try await client.undrain() })
+  }
+
+  /// Prints the report. A member that is not healthy is not said to be in service.
+  private func say(_ report: some DrainState) async throws {
+    let name = report.name
+    let member = try await agent.client().livingMembers().first { $0.name == name }
+    let isHealthy = member?.impairments.isEmpty ?? true
+    let doubt = "\(name) is no longer drained, but is not healthy yet. \"shoal why \(name)\" has the reason."
+    try StandardOutput.say(report, asJSON: json, or: isHealthy ? report.sentence : doubt)
+  }
+}
+
+extension AdminClient {
+  /// The living members, for a remark on an action that has succeeded. Empty if the agent does not list them.
+  fileprivate func livingMembers() async -> [Member] {
+    let members = (try? await members())?.members ?? []
+    return members.map(\.member).filter(\.status.isLiving)
   }
 }
 #endif

@@ -124,6 +124,44 @@ extension FieldTests {
       }
     }
 
+    @Test("in a deploy, undrain says that a service is still down, and the drain of the last backend is warned of")
+    func hastyDeploy() async throws {
+      try await FieldNetwork.run { network in
+        func awaitAvailable(_ names: String) async throws {
+          try await network.until("\(names) are available") {
+            ["n1", "n2"].allSatisfy { machine in
+              let text = (try? network.shoal(machine, "members", "--available").text) ?? ""
+              return text.matches(of: /(n\d) +alive/).map(\.1).joined(separator: " ") == names
+            }
+          }
+        }
+        for number in 1...2 {
+          let name = "n\(number)"
+          try network.addMachine(name, "10.77.0.\(number)")
+          let check = ["--check-command", "test ! -e \(network.folder)/\(name).down", "--check-interval", "100ms"]
+          try network.startAgent(on: name, check + ["--seed", FieldNetwork.seed, "--tag", "role=web"])
+        }
+        try await awaitAvailable("n1 n2")
+        #expect(try network.shoal("n1", "drain").text == "n1 is drained.\n")
+        try network.on("n1", "touch \(network.folder)/n1.down")
+        try await network.until("n2 knows that the service is down") {
+          (try? network.shoal("n2", "members").text.contains("unhealthy")) == true
+        }
+        for answer in [try network.shoal("n1", "undrain"), try network.shoal("n2", "undrain", "n1")] {
+          #expect(answer.isSuccess && answer.text.hasPrefix("n1 is no longer drained, but is not healthy yet."))
+        }
+        try await network.until("the restart of n2 is refused") {
+          (try? network.shoal("n2", "safe", "n2").text.contains("last healthy member")) == true
+        }
+        for answer in [try network.shoal("n2", "drain"), try network.shoal("n1", "drain", "n2")] {
+          #expect(answer.isSuccess && answer.text.contains("No other member with role=web is available."))
+        }
+        #expect(try network.shoal("n2", "undrain").text.hasPrefix("n2 is in service"))
+        try network.on("n1", "rm \(network.folder)/n1.down")
+        try await awaitAvailable("n1 n2")
+      }
+    }
+
     @Test("a drain with --persist and a reason outlasts a crash, until it is undrained")
     func persistentDrain() async throws {
       try await FieldNetwork.run { network in
