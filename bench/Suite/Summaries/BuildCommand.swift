@@ -32,8 +32,8 @@ struct BuildCommand: ParsableCommand {
     /// The jobs that a page or a goal needs. `shoal-bench results` measures them in this order, so the divisor of a
     /// ratio comes first.
     static let published: [Job] = [
-      .demo, .referenceAgent, .agent, .releasedAgent, .picture, .referenceQuick, .quick, .swiftTest, .ci, .afterGreen,
-      .afterRed,
+      .demo, .referenceAgent, .agent, .releasedAgent, .picture, .referenceQuick, .quick, .swiftTest, .cachedCI,
+      .afterGreen, .afterRed,
     ]
 
     var command: String {
