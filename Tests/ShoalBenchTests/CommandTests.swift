@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import ShoalBench
+import ShoalCore
 import TestSupport
 import Testing
 
@@ -85,6 +86,12 @@ import Testing
       let prose = text.replacing(/```[^`]*```|`[^`]*`|\]\([^)]*\)/, with: "")
       #expect(prose.matches(of: /\w+_\w+/).map(\.0) == [])
     }
+  }
+
+  @Test("README's figures are all of this release")
+  func release() throws {
+    let isCurrent = try ProjectFile.text("README.md").contains("Measured with Shoal \(ShoalVersion.current).\n")
+    #expect(isCurrent, "measure them again: make bench-full")
   }
 
   @Test("RESULTS.md shows each figure once")
