@@ -36,6 +36,8 @@ protocol Cluster: AnyObject {
   var joins: JoinProgress { get }
   /// Starts all members, and waits until all have the same view and no updates left to spread.
   func form() throws
+  /// Lets a random part of a probe period pass, so that the next event is not in step with the members' periodic work.
+  func awaitRandomMoment()
   /// Starts to record which members are declared dead, how updates spread, and the load of the machine.
   func beginMeasuring() throws
 

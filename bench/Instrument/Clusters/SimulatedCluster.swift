@@ -119,14 +119,14 @@ final class SimulatedCluster: Cluster {
       // Within this time, all updates about the joins have spread.
       world.run(for: period * 20)
     }
-    // Waits for a random part of a probe period, so that the scenario begins at any point of the members' periodic
-    // work.
-    world.run(for: drawDuration(below: period))
+    awaitRandomMoment()
     // Waits until all have the same view again: when many packets are lost, members may declare a healthy one dead for
     // a moment.
     guard world.isOneView || world.run(until: \.isOneView, limit: Self.limit) != nil else { throw noView }
     formedAt = world.now
   }
+
+  func awaitRandomMoment() { world.run(for: drawDuration(below: plan.configuration.detection.probeInterval)) }
 
   private var noView: StepFailure {
     let joined = world.admittedCount

@@ -166,8 +166,7 @@ struct AgentsCommand: ParsableCommand {
       figures[Self.dirty] = ProcessUsage.medianBytes("Private_Dirty", of: servers.programs)
       if program == .shoal || victims > 0 { try await wait(untilEach: 0..<nodes, counts: nodes, among: servers) }
       guard victims > 0 else { return figures }
-      // Without a random wait, the kill of each run would come at the same moment of the probe period.
-      try await Task.sleep(for: .seconds(Double.random(in: 0..<1)))
+      try await Servers.awaitRandomMoment()
       let killed = ContinuousClock.now
       for victim in servers.programs.suffix(victims) { victim.send(SIGKILL) }
       try await wait(untilEach: 0..<nodes - victims, counts: nodes - victims, among: servers)

@@ -120,12 +120,16 @@ struct DirectoryMeasurement {
 
   private mutating func measureFaults(of agents: Servers, web: CheckedWebServer) async throws {
     try await Servers.until { try await require(backends: workers, at: agents) }
+    try await Servers.awaitRandomMoment()
     web.fail(worker: Self.firstWorker)
     figures[.serviceFails] = try await Self.time { try await require(backends: workers - 1, at: agents) }
+    try await Servers.awaitRandomMoment()
     web.fail(worker: nil)
     figures[.serviceRecovers] = try await Self.time { try await require(backends: workers, at: agents) }
+    try await Servers.awaitRandomMoment()
     agents.programs[Self.firstWorker + 1].send(SIGKILL)
     figures[.workerKilled] = try await Self.time { try await require(backends: workers - 1, at: agents) }
+    try await Servers.awaitRandomMoment()
     let leader = try await leader(of: agents)
     agents.programs[leader].send(SIGKILL)
     figures[.failover] = try await Self.time { try await write(at: (leader + 1) % 3, of: agents) }

@@ -163,16 +163,15 @@ final class RealCluster: Cluster {
       throw StepFailure(
         "After \(ChartTextFormatter.time(Self.limit)) the \(running.count) nodes had not converged.")
     }
-    let period = plan.configuration.detection.probeInterval
     // Within twenty probe periods, all updates of the joins have spread.
-    run(for: period * 20)
-    // Probes follow the wall clock, and the previous run has ended in step with them. Without a random wait, each
-    // run's fault would come equally long before a probe.
-    run(for: period * Double.random(in: 0..<1))
+    run(for: plan.configuration.detection.probeInterval * 20)
+    awaitRandomMoment()
     guard oneView(limit: Self.limit) != nil else {
       throw StepFailure("The member lists diverged while the cluster was idle.")
     }
   }
+
+  func awaitRandomMoment() { run(for: plan.configuration.detection.probeInterval * Double.random(in: 0..<1)) }
 
   /// Waits until all running members have the same view. Returns when the last member got it; nil after `limit`.
   private func oneView(limit: Duration) -> UInt64? {

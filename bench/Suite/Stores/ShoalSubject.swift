@@ -69,6 +69,13 @@ struct ShoalSubject: StoreSubject {
     return servers.programs[number]
   }
 
+  func keyOfLeader() throws -> String {
+    guard let coordinator = mesh.coordinator?.coordinator,
+      let key = StoreLoad.keys.first(where: { mesh.placement.owner(of: $0) == coordinator })
+    else { throw Exchange.Broken(description: "no coordinator owns a key") }
+    return key
+  }
+
   func stop() async {
     await mesh.shutdown()
     servers.stop()

@@ -15,7 +15,7 @@ struct StoreCommand: ParsableCommand {
     discussion: """
       Runs three agent processes on this machine, with encryption, three replicas per key and a quorum. This process \
       is the client. An owner is paused for some seconds under load, then resumed; afterwards, every acknowledged \
-      write is verified. Finally, an owner is killed.
+      write is verified. Finally, an owner that is also the coordinator is killed, once in each round.
 
       --beside repeats this with two replicas of which only the owner confirms (owner), with entries on disk (disk), \
       with the Raft example Registers (raft), or with redis, etcd or nats; install those with make rivals. Other \
@@ -43,7 +43,7 @@ struct StoreCommand: ParsableCommand {
   @Option(help: "Duration of each measurement, in seconds.")
   var seconds = 3.0
 
-  @Option(help: "How often speed is measured. The systems take turns, and each figure is a median.")
+  @Option(help: "How often speed and failover are measured. The systems take turns, and each figure is a median.")
   var rounds = 1
 
   @Option(help: "Size of each value, in bytes.")
@@ -143,7 +143,7 @@ struct StoreCommand: ParsableCommand {
     for system in systems where system != .pipelined {
       Terminal.note("faults: \(system.name)")
       samples.append(try measure(system) { try await $0.stopOwner() })
-      samples.append(try measure(system) { try await $0.killOwner() })
+      for _ in 0..<rounds { samples.append(try measure(system) { try await $0.killOwner() }) }
     }
     let tables = StoreTables(
       systems: Array(zip(systems, titles)), confirmation: confirmation.value, pause: pause, samples: samples)

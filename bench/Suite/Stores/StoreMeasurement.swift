@@ -115,10 +115,12 @@ struct StoreMeasurement: Sendable {
   func killOwner() async throws -> Samples {
     let client = try await subject.client()
     let value = [UInt8](repeating: 7, count: bytes)
-    try await Servers.until { try await client.set(Self.keys[0], to: value) }
-    try await subject.owner(of: Self.keys[0]).send(SIGKILL)
+    let key = try await Servers.until { try subject.keyOfLeader() }
+    try await Servers.until { try await client.set(key, to: value) }
+    try await Servers.awaitRandomMoment()
+    try await subject.owner(of: key).send(SIGKILL)
     let start = ContinuousClock.now
-    let isBack = (try? await Servers.until { try await client.set(Self.keys[0], to: value) }) != nil
+    let isBack = (try? await Servers.until { try await client.set(key, to: value) }) != nil
     var samples = Samples()
     samples.add(system.metric("failover", "s"), isBack ? ContinuousClock.now - start : nil)
     return samples

@@ -10,12 +10,15 @@ protocol StoreSubject: Sendable {
   func client() async throws -> any StoreClient
   /// The server process that owns a key, and decides about its changes.
   func owner(of key: String) async throws -> StartedProgram
+  /// Returns a key whose owner is the leader too, in a system that has both. That owner's failover takes longest.
+  func keyOfLeader() throws -> String
   /// Runs a load with the system's own load generator or official client. Nil for a system that has none but `client()`.
   func generate(_ load: StoreLoad) async throws -> StoreLoad.Result?
   func stop() async
 }
 
 extension StoreSubject {
+  func keyOfLeader() -> String { StoreLoad.keys[0] }
   func generate(_ load: StoreLoad) async throws -> StoreLoad.Result? { nil }
 }
 
@@ -121,6 +124,10 @@ struct Servers: Sendable {
       try await Task.sleep(for: .milliseconds(100))
     }
   }
+
+  /// Waits for a random time, so that the next fault is not in step with probes, heartbeats or health checks. The
+  /// longest of their periods is 2 s.
+  static func awaitRandomMoment() async throws { try await Task.sleep(for: .seconds(Double.random(in: 0..<2))) }
 
   func stop() {
     for program in programs { program.send(SIGKILL) }

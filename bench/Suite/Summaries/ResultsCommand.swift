@@ -132,7 +132,7 @@ struct ResultsCommand: ParsableCommand {
       SeriesEntry("topic", "Durable topics", "store --topic --rounds 5 --seconds 5 --bytes 10000"),
       SeriesEntry("api", "HTTP and gRPC beside etcd", "api --rounds 3 --beside grpc --beside disk --beside etcd"),
       SeriesEntry("polls", "One change wakes 400 long polls", "polls"),
-      SeriesEntry("consul", "Agents beside Consul", "consul"),
+      SeriesEntry("consul", "Agents beside Consul", "consul --runs 3"),
       SeriesEntry("actor", "Actors", "actor --expect longest_call_in_leave.max<=2"),
       SeriesEntry("backup", "Backup and restore", "store --backup 20000 --backup 200000"),
       SeriesEntry("micro", "Microbenchmarks", "micro --instructions"),

@@ -40,6 +40,7 @@ struct ViewMeter {
 
   private mutating func measure(_ fault: ViewFault, on victim: String) throws -> WrongViews {
     times = WrongViews()
+    cluster.awaitRandomMoment()
     if fault.effect.isFinal {
       try cluster.crash(victim, fault.effect == .killed ? .killed : .mute)
       crashed.insert(victim)
