@@ -83,6 +83,29 @@ import Testing
     #expect(table.value(at: 0) == nil)
   }
 
+  @Test(
+    "an owner that misses maps shows no outdated value, however quickly other owners follow each other",
+    arguments: 1...3, [false, true])
+  func quickSuccession(successors: Int, isFrozen: Bool) {
+    var table = StoreTable(members: 5)
+    table.place([0, 1])
+    let first = table.set(1, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(first) } != nil)
+    if isFrozen { table.place([0], moves: [1]) }
+    table.run(for: .milliseconds(50))
+    #expect(table.value(at: 0) == 1)
+    table.loses = { _, sender, receiver in (sender == 0) != (receiver == 0) }
+    // Each successor makes a new replica, whose member has never followed the first owner.
+    for owner in 1...successors {
+      table.place([owner], moves: [owner + 1], on: [1, 2, 3, 4])
+      #expect(table.run(for: .seconds(3)) { $0.isComplete(at: owner + 1, from: owner) } != nil)
+    }
+    table.place([successors, successors + 1], on: [1, 2, 3, 4])
+    let second = table.set(2, at: successors)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(second) } != nil)
+    #expect(table.value(at: 0) == nil)
+  }
+
   @Test("a change waits for the disks of all holders", arguments: [0, 1])
   func heldDisk(member: Int) {
     var table = pair()

@@ -7,8 +7,8 @@ import ShoalCore
 /// replicas (`LogPosition`), or the owner alone, after which a failover may lose the write.
 ///
 /// For reads the owner relies on a lease: the followers accept no other owner for a second. The next owner therefore
-/// waits for that second, unless the former one says that it has stopped. (After PacificA, MSR-TR-2008-25; repeated
-/// calls are recognized as in RIFL, SOSP 2015.)
+/// waits for that second before it serves or makes a new replica, unless the former one says that it has stopped. (After
+/// PacificA, MSR-TR-2008-25; repeated calls are recognized as in RIFL, SOSP 2015.)
 ///
 /// ```
 /// caller ── call ─▶ owner ── patch ─▶ followers       new map ─▶ next owner ── open ─▶ followers ── state ─▶ next owner

@@ -113,10 +113,12 @@ extension PartitionOwner {
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
+    // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
+    let mayAddReplica = !local.following.isBound(besides: context.nodeID, at: context.now)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
-      guard !followers[place].isWhole,
+      guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)
       else { continue }
