@@ -46,6 +46,11 @@ import Testing
     await play(seed: 90_496, fixed: [.rollingChangeOfCopies, .rollingRestart, .crashServers])
   }
 
+  @Test("health's remedy ends a pool whose members have all crashed for good", .enabled(if: isOptimised))
+  func endedPool() async {
+    await play(seed: 2_701_081_062, fixed: [.growBehindFirewall, .replaceWorkers, .rollingRestart])
+  }
+
   private static let quiet: @Sendable (inout MeshConfiguration) -> Void = {
     ($0.placement, $0.stateFile, $0.coordination.isEligible) = (nil, nil, false)
   }

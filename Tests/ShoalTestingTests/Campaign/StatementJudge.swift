@@ -84,7 +84,7 @@ final class StatementJudge: @unchecked Sendable {
       }
     } else if text.contains("all other members are down: start them") || text.contains("has not joined") {
       try await fleet.start(fleet.servers.filter { !fleet.machines[$0].isRunning })
-    } else if finding.remedy.hasPrefix("Start") || finding.remedy.contains(/[Rr]estart (it|them),/) {
+    } else if finding.remedy.contains(/^Start|[Rr]estart (it|them),|"shoal evict NAME" for each member that is gone/) {
       try await fleet.start(stopped.filter { !fleet.machines[$0].isGone })
       for number in stopped where fleet.machines[number].isGone && finding.remedy.contains("shoal evict") {
         if let member = mesh.latestMember(named: "node-\(number)") { try? await mesh.evict(member.id) }
