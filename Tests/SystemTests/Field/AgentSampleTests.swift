@@ -5,7 +5,7 @@ import Testing
 /// The folder of the samples that earlier releases have written, which is not part of the repository.
 private let samples = ProcessInfo.processInfo.environment["SHOAL_SAMPLES"] ?? ""
 
-extension DataFieldTests {
+extension FieldTests {
   /// The files of three agents of each earlier release. A script beside them starts agents and compares their answers.
   @Suite(.enabled(if: !samples.isEmpty, "SHOAL_SAMPLES names no folder of samples")) struct AgentSampleTests {
     /// The commits of the releases 0.2.0 to 0.6.0.

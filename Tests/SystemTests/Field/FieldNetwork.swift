@@ -222,15 +222,10 @@ final class FieldNetwork {
   }
 }
 
-/// Situations that agents meet on real machines, one file for each. The tests run one after the other, because each one starts many processes. They
-/// are skipped, with the system's reason, where network namespaces cannot be made.
-@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum FieldTests {}
-
-/// Faults and procedures of agents that keep data. These tests mostly wait, so they run one at a time beside `FieldTests`.
-@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum DataFieldTests {}
-
-/// Upgrades and outages. These tests mostly wait, so they run one at a time beside `FieldTests`.
-@Suite(.serialized, .inTheField, .timeLimit(.minutes(10))) enum OutageFieldTests {}
+/// Situations that agents meet on real machines, one file for each. The tests mostly wait, but each starts many processes,
+/// so the Makefile runs only a few at once. They are skipped, with the system's reason, where network namespaces cannot
+/// be made.
+@Suite(.inTheField, .timeLimit(.minutes(10))) enum FieldTests {}
 
 /// Tests that keep all cores busy. `make test` runs them alone, after all others.
 @Suite(.serialized, .timeLimit(.minutes(10))) enum LoadTests {}

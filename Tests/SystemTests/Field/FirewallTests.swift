@@ -1,6 +1,6 @@
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// A firewall on one machine lets only a part of the traffic through, for good.
   @Suite struct FirewallTests {
     enum Rules: CaseIterable {

@@ -2,7 +2,7 @@ import Foundation
 import Programs
 import Testing
 
-extension DataFieldTests {
+extension FieldTests {
   /// The procedures of IDENTITIES.md, with real agents.
   @Suite struct IdentityProcedureTests {
     private static let hosts = OperatedCluster.hosts

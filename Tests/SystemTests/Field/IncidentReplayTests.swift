@@ -5,7 +5,7 @@ import ShoalCore
 import ShoalIncidents
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// `shoal incident` among seven agents, and `shoal-bench run` with what it writes.
   @Suite struct IncidentReplayTests {
     private static let names = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"]

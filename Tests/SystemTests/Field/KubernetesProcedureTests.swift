@@ -2,7 +2,7 @@ import Foundation
 import Programs
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// The procedures of KUBERNETES.md, with agents that have the variables of `packaging/kubernetes.yaml`.
   ///
   /// Scripts stand in for `kubectl` and the kubelet. `.ci/try-kubernetes` gives the manifest to Kubernetes itself.

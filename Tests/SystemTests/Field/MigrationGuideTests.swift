@@ -2,7 +2,7 @@ import Foundation
 import Programs
 import Testing
 
-extension DataFieldTests {
+extension FieldTests {
   /// The recipes for operators who come from Serf or Consul, as the documentation has them.
   @Suite struct MigrationGuideTests {
     @Test("shoal watch keeps nginx's upstreams current through a join, a kill and a restart of its agent")

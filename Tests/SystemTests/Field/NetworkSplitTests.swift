@@ -3,7 +3,7 @@ import Programs
 import ShoalAdmin
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// Five agents with a key, three voters and state files, on two switches.
   struct NetworkSplitTests {
     private static let minority = ["host-0", "host-1"]

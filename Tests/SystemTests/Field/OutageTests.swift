@@ -1,6 +1,6 @@
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// The network of one machine is gone for a few seconds: a cable, a switch that restarts, a firewall that is reloaded.
   @Suite struct OutageTests {
     enum Outage: CaseIterable {

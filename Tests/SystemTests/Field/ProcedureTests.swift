@@ -2,7 +2,7 @@ import Foundation
 import Programs
 import Testing
 
-extension DataFieldTests {
+extension FieldTests {
   /// The procedures of OPERATIONS.md, RECOVERY.md and UPGRADING.md, run from the text of these pages.
   ///
   /// `UpgradeTests` changes between two real releases, and `RecoveryTests` has the steps after a loss of entries.

@@ -2,7 +2,7 @@ import Foundation
 import ShoalAdmin
 import Testing
 
-extension DataFieldTests {
+extension FieldTests {
   /// What operators see and do when members with entries drain, leave, or are lost.
   @Suite struct RecoveryTests {
     private static let keys = (0..<12).map { "key:\($0)" }

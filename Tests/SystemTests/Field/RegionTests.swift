@@ -88,7 +88,7 @@ extension FieldTests {
   }
 }
 
-extension OutageFieldTests.UpgradeTests {
+extension FieldTests.UpgradeTests {
   @Test("members of both releases with region tags are one cluster, and learn of each other's changes and crashes")
   func regions() async throws {
     let former = try #require(BuiltPrograms.lastRelease)

@@ -3,7 +3,7 @@ import ShoalAdmin
 import ShoalCore
 import Testing
 
-extension DataFieldTests {
+extension FieldTests {
   /// Entries in the stores of real agents, while owners are paused and killed, and new members join.
   @Suite struct StoreTests {
     /// Writes rising numbers under a few keys, and remembers which were accepted.

@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// Gossip between agents of the last release and of this one.
-extension OutageFieldTests.UpgradeTests {
+extension FieldTests.UpgradeTests {
   @Test("a busy cluster of both releases converges, and no member is declared dead")
   func busy() async throws {
     let former = try #require(BuiltPrograms.lastRelease)

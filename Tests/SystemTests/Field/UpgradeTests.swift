@@ -9,7 +9,7 @@ import ShoalRecipes
 import TestSupport
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// Agents of the last release and of this one in one cluster. `make test` builds the other program.
   @Suite(
     .enabled(if: BuiltPrograms.lastRelease != nil, "the last release is not built; run make upgrade"))

@@ -4,7 +4,7 @@ import ShoalAdmin
 import ShoalCore
 import Testing
 
-extension OutageFieldTests {
+extension FieldTests {
   /// Three servers with stores, and workers, as real agents.
   @Suite struct WorkerTests {
     private static let servers = ["s1", "s2", "s3"]

@@ -2,7 +2,7 @@ import Programs
 import TestSupport
 import Testing
 
-extension OutageFieldTests.UpgradeTests {
+extension FieldTests.UpgradeTests {
   @Test("concurrent requests to and from a member of the last release each get their own reply")
   func concurrentRequests() async throws {
     let former = try #require(BuiltPrograms.lastRelease)
