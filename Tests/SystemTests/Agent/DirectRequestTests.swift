@@ -112,8 +112,8 @@ import Testing
         }
         if answer.status == 204 { answer.headers["etag"]?.replace(/\d+/, with: "0") }
         answer.headers["shoal-time-left"]?.replace(/[\d.]+/, with: "0")
-        if answer.body.contains("unknownFor") {
-          answer.body.replace(/"unknownFor":[\d.]+/, with: "")
+        if case let time = /"(unknownFor|timeLeft)":[\d.]+/, answer.body.contains(time) {
+          answer.body.replace(time) { $0.1 }
           answer.headers["content-length"] = nil
         }
         return (answer, zip(counts(), before).map { $0 - $1 })
