@@ -31,7 +31,7 @@ LOAD := [.]LoadTests/
 # All tests at once would be a thousand nodes on a few cores, which take each other for dead.
 # Swift 6.2 does not know this variable, and runs one test at a time instead.
 export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 8
-# Each field test starts many processes.
+# These targets can run field tests, each of which starts many processes.
 test-only field upgrade: export SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH := 4
 SERIAL = $(if $(findstring Swift version 6.2,$(shell swift --version 2>&1)),--no-parallel)
 export SHOAL_AXE := $(CURDIR)/.build/field/axe.min.js
