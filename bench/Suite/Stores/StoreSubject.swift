@@ -10,7 +10,7 @@ protocol StoreSubject: Sendable {
   func client() async throws -> any StoreClient
   /// The server process that owns a key, and decides about its changes.
   func owner(of key: String) async throws -> StartedProgram
-  /// Returns a key whose owner is the leader too, in a system that has both. That owner's failover takes longest.
+  /// Returns a key whose owner is the leader (coordinator) too, in a system that has both. Its failover needs an election.
   func keyOfLeader() throws -> String
   /// Runs a load with the system's own load generator or official client. Nil for a system that has none but `client()`.
   func generate(_ load: StoreLoad) async throws -> StoreLoad.Result?
