@@ -106,6 +106,42 @@ import Testing
     #expect(table.value(at: 0) == nil)
   }
 
+  @Test("an owner that misses maps shows no outdated value when its follower restarts and succeeds it at once")
+  func restartedSuccessor() {
+    var table = pair(members: 3)
+    let first = table.set(1, at: 0)
+    #expect(table.run(for: .seconds(1)) { $0.isDone(first) } != nil)
+    table.loses = { _, sender, receiver in (sender == 0) != (receiver == 0) }
+    table.restart(1)
+    table.presumedDead = [0]
+    table.place([1], moves: [2], on: [1, 2])
+    #expect(table.run(for: .seconds(8)) { $0.isComplete(at: 2, from: 1) } != nil)
+    table.place([1, 2], on: [1, 2])
+    let second = table.set(2, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(second) } != nil)
+    #expect(table.value(at: 0) == nil)
+  }
+
+  @Test(
+    "a member that acts on an outdated map, which the others have skipped, takes nothing from the present owner",
+    arguments: [[1], [2], [1, 2]])
+  func skippedMap(reached: [Int]) {
+    var table = StoreTable(members: 3)
+    table.place([1, 0, 2])
+    let first = table.set(1, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(first) } != nil)
+    table.loses = { _, sender, receiver in (sender == 0) != (receiver == 0) }
+    table.place([0] + reached, on: [0])
+    table.place([1, 2], on: [1, 2])
+    let second = table.set(2, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(second) } != nil)
+    table.loses = { _, _, _ in false }
+    #expect(table.value(at: 0) == nil)
+    #expect(table.value(at: 2) == 2)
+    let third = table.set(3, at: 2)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(third) } != nil)
+  }
+
   @Test("a change waits for the disks of all holders", arguments: [0, 1])
   func heldDisk(member: Int) {
     var table = pair()

@@ -61,6 +61,8 @@ struct StoreTable {
   var heldDisks: Set<Int> = []
   /// Members of an earlier release, which knows no changes that a majority of the copies confirms.
   var earlierReleases: Set<Int> = []
+  /// Members that have no vote, and that the others take for dead although they run.
+  var presumedDead: Set<Int> = []
   /// Whether a message is lost on its way.
   var loses: (_ message: StoreMessage, _ sender: Int, _ receiver: Int) -> Bool = { _, _, _ in false }
 
@@ -120,11 +122,12 @@ struct StoreTable {
       }
     }
     for number in members.indices where members[number].isRunning && side?.contains(number) ?? true {
-      let living = members.filter(\.isRunning).map(\.node.nodeID)
+      let voters = members.indices.filter { !presumedDead.contains($0) }
+      let living = voters.filter { members[$0].isRunning }.map(id)
       members[number].node.peers = living.filter { $0 != id(number) }
       members[number].node.seats =
         hasQuorum
-        ? SeatHolders(living: living, majority: members.count / 2 + 1, names: Array(0..<UInt64(members.count))) : nil
+        ? SeatHolders(living: living, majority: voters.count / 2 + 1, names: voters.map(UInt64.init)) : nil
       members[number].act { [map] in $0.use(map, former: [], isLeaving: false, in: &$1) }
     }
   }

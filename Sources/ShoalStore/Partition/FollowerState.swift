@@ -5,7 +5,7 @@ import ShoalCore
 struct FollowerState {
   /// Time for which this member accepts no other owner after it has applied changes from the present one. It is a
   /// little longer than the owner's lease, since clocks differ in rate.
-  private static let promise = FollowerProgress.lease * 11 / 10
+  static let promise = FollowerProgress.lease * 11 / 10
 
   /// The owner of the partition, according to the latest map that this member knows.
   private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)?
@@ -100,6 +100,12 @@ extension LocalReplica {
   /// Time for which repeated calls are refused after this member has lost the results of calls: they may have been
   /// carried out before.
   static let memoryOfCalls = Duration.seconds(60)
+
+  /// Whether a former owner may still answer reads, by a promise of this member or of its previous process.
+  func mayFormerOwnerRead(in context: borrowing StoreContext) -> Bool {
+    if context.hasQuorum, context.now < context.formerPromisesEnd { return true }
+    return following.isBound(besides: context.nodeID, at: context.now)
+  }
 
   /// Answers the calls that a follower can answer, and refuses all others.
   mutating func serveAsFollower(_ call: StoreCall, for caller: NodeID, in context: inout StoreContext) {

@@ -11,6 +11,8 @@ struct StoreContext {
   /// Until when to expect a new partition map that keeps more replicas of each partition than the present one, since a
   /// member has joined.
   private var awaitsMapUntil = Duration.zero
+  /// Until when owners may rely on promises of this member's previous process. Disks do not keep promises.
+  var formerPromisesEnd = Duration.zero
   var ownerPermit = OwnerPermit()
   /// Size of the entries of all partitions, in bytes.
   private(set) var byteCount = 0

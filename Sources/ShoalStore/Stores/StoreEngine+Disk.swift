@@ -56,6 +56,7 @@ extension StoreEngine {
       keepIdentity()
     }
     if isRestored {
+      context.formerPromisesEnd = context.now + FollowerState.promise
       for number in partitions.indices {
         partitions[number].local.replica.forgetResults(until: context.now + LocalReplica.memoryOfCalls)
       }

@@ -114,7 +114,7 @@ extension PartitionOwner {
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
-    let mayAddReplica = !local.following.isBound(besides: context.nodeID, at: context.now)
+    let mayAddReplica = !local.mayFormerOwnerRead(in: context)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)

@@ -109,7 +109,7 @@ struct PartitionOwner {
     for follower in followers where follower.isComplete {
       guard let have = follower.have, have >= version else { return false }
     }
-    let mayFormerOwnerRead = local.following.isBound(besides: context.nodeID, at: context.now)
+    let mayFormerOwnerRead = local.mayFormerOwnerRead(in: context)
     return !mayFormerOwnerRead
   }
 
