@@ -210,14 +210,15 @@ history-search:
 	@scripts/install
 	$(BUILD) --product HistorySearch
 
+histories: SEARCH = .build/release/HistorySearch
 histories: history-search ## Play all histories of three steps and random longer ones; takes hours, and resumes. Or one: make histories ARGS=three/hasty/kill-a,wipe-b
 ifneq ($(ARGS),)
-	.build/release/HistorySearch $(ARGS)
+	$(SEARCH) $(ARGS)
 else
-	journal=.build/histories-$$(cksum <.build/release/HistorySearch | cut -d' ' -f1); \
-	.build/release/HistorySearch all 3 $$journal; status=$$?; \
-	.build/release/HistorySearch web 3 $$journal || status=1; \
-	.build/release/HistorySearch random $(FIRST) $(HISTORIES) $$journal && exit $$status
+	journal=.build/histories-$$(cksum <$(SEARCH) | cut -d' ' -f1); \
+	$(SEARCH) all 3 $$journal; status=$$?; \
+	$(SEARCH) web 3 $$journal || status=1; \
+	$(SEARCH) random $(FIRST) $(HISTORIES) $$journal && exit $$status
 endif
 
 budget: build ## Fail if a message, request or write takes 5 % more instructions than bench/results says, or a packet gets slower in large clusters. Needs an idle machine, because load changes the batches.
