@@ -10,8 +10,9 @@ struct BuildCommand: ParsableCommand {
     abstract: "Measure how long a build or a test run takes in a clean clone of the current commit.",
     discussion: """
       Run it in the project's folder. agent, demo and quick are targets of make, and picture is README's make bench. \
-      baseline and released-agent are make agent of releases 0.4.0 and 0.6.0. ci is .ci/run with an empty cache. ci-cached uses your own cache, and first fills it if it is empty. \
-      ci-after-green and ci-after-red measure the second of two runs with your cache. \
+      baseline and released-agent are make agent of releases 0.4.0 and 0.6.0. ci is .ci/run with an empty cache. \
+      ci-cached uses your own cache, and first fills it if it is empty. \
+      ci-repeated measures .ci/run with an empty cache, then after that green run, and then after a red one. \
       The jobs named reference measure commit \(BuildCommand.reference), with which the goals compare.
       Example: shoal-bench build swift-test
       """)
@@ -26,14 +27,12 @@ struct BuildCommand: ParsableCommand {
     case swiftTest = "swift-test"
     case ci
     case cachedCI = "ci-cached"
-    case afterGreen = "ci-after-green"
-    case afterRed = "ci-after-red"
+    case repeatedCI = "ci-repeated"
 
     /// The jobs that a page or a goal needs. `shoal-bench results` measures them in this order, so the divisor of a
     /// ratio comes first.
     static let published: [Job] = [
-      .demo, .referenceAgent, .agent, .releasedAgent, .picture, .referenceQuick, .quick, .swiftTest, .cachedCI,
-      .afterGreen, .afterRed,
+      .demo, .referenceAgent, .agent, .releasedAgent, .picture, .referenceQuick, .quick, .swiftTest, .repeatedCI,
     ]
 
     var command: String {
@@ -44,21 +43,18 @@ struct BuildCommand: ParsableCommand {
       case .demo: "make demo"
       case .referenceQuick, .quick: "make quick"
       case .swiftTest: "swift test"
-      case .referenceCI, .ci, .cachedCI, .afterGreen, .afterRed: ".ci/run"
+      case .referenceCI, .ci, .cachedCI, .repeatedCI: ".ci/run"
       }
     }
 
-    /// The command that prepares the user's cache in an earlier clone, and the words for that in the report. Nil for
-    /// jobs that begin with an empty cache.
-    var preparation: (command: String, words: String)? {
+    /// The measured runs of the command, which share one cache.
+    var runs: [Run] {
       switch self {
-      case .cachedCI: (".ci/run --fill-cache", " with its cache")
-      case .afterGreen: (".ci/run", " after a green run")
-      // A broken link fails a test of the manual, and changes nothing that is compiled.
-      case .afterRed: ("sh -c 'echo \"[a](missing.md)\" >>README.md && ! .ci/run'", " after a red run")
+      case .cachedCI: [Run(words: " with its cache", preparation: ".ci/run --fill-cache")]
+      case .repeatedCI: [Run(words: " without a cache"), .afterGreen, .afterRed]
       case .baseline, .referenceAgent, .referenceQuick, .referenceCI, .releasedAgent, .agent, .demo, .quick, .picture,
         .swiftTest, .ci:
-        nil
+        [Run()]
       }
     }
 
@@ -68,9 +64,25 @@ struct BuildCommand: ParsableCommand {
       case .baseline: ("70d7164a", " of release 0.4.0")
       case .referenceAgent, .referenceQuick, .referenceCI: (BuildCommand.reference, " of \(BuildCommand.reference)")
       case .releasedAgent: ("1ee590fa", " of release 0.6.0")
-      case .agent, .demo, .quick, .picture, .swiftTest, .ci, .cachedCI, .afterGreen, .afterRed: ("HEAD", "")
+      case .agent, .demo, .quick, .picture, .swiftTest, .ci, .cachedCI, .repeatedCI: ("HEAD", "")
       }
     }
+  }
+
+  /// One measured run of a job's command, in a clean clone.
+  struct Run: Hashable {
+    /// The prefix of the run's metrics.
+    var prefix = ""
+    /// The words that tell the run from others in the report.
+    var words = ""
+    /// A command that runs first, in a clone of its own, and is not measured.
+    var preparation: String?
+
+    static let afterGreen = Run(prefix: "after_green_", words: " after a green run")
+    /// A broken link fails a test of the manual, and changes nothing that is compiled.
+    static let afterRed = Run(
+      prefix: "after_red_", words: " after a red run",
+      preparation: "sh -c 'echo \"[a](missing.md)\" >>README.md && ! .ci/run'")
   }
 
   @Argument(help: "What to measure.")
@@ -85,21 +97,31 @@ struct BuildCommand: ParsableCommand {
     try file.begin()
     let folder = FileManager.default.temporaryDirectory.appendingPathComponent("shoal-bench-\(UUID().uuidString)").path
     defer { try? FileManager.default.removeItem(atPath: folder) }
-    if let preparation = job.preparation {
-      try clone(into: folder)
-      try execute(preparation.command, in: folder)
-    }
-    try clone(into: folder)
-    let (start, before) = (ContinuousClock.now, Self.childrenSeconds)
-    let log = try execute(job.command, in: folder)
-    let (time, used) = ((ContinuousClock.now - start) / .seconds(1), Self.childrenSeconds - before)
     var samples = Samples()
-    samples.add(Metric("wall_time", "s"), time)
-    samples.add(.cpuSeconds, used)
-    let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
-    let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
-    let subject = "`\(job.command)`\(job.source.words)\(job.preparation?.words ?? "")"
-    let text = "\(subject) takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)"
+    var times: [Run: Double] = [:]
+    var paragraphs: [String] = []
+    for run in job.runs {
+      if let preparation = run.preparation {
+        try clone(into: folder)
+        try execute(preparation, in: folder)
+      }
+      try clone(into: folder)
+      let (start, before) = (ContinuousClock.now, Self.childrenSeconds)
+      let log = try execute(job.command, in: folder)
+      let (time, used) = ((ContinuousClock.now - start) / .seconds(1), Self.childrenSeconds - before)
+      samples.add(Metric("\(run.prefix)wall_time", "s"), time)
+      samples.add(Metric("\(run.prefix)cpu_seconds", "s"), used)
+      times[run] = time
+      let steps = log.split(separator: "── Times\n").dropFirst().last.map { "\n\n```\n\($0)```" } ?? ""
+      let cpu = "\(ChartTextFormatter.grouped(Int(used))) s of CPU time"
+      let subject = "`\(job.command)`\(job.source.words)\(run.words)"
+      paragraphs.append(
+        "\(subject) takes \(Int(time) / 60) min \(Int(time) % 60) s in a clean clone, and \(cpu).\(steps)")
+    }
+    if let red = times[.afterRed], let green = times[.afterGreen] {
+      samples.add(Metric("red_over_green", "1"), red / green)
+    }
+    let text = paragraphs.joined(separator: "\n\n")
     try file.finish(Report("build \(job.rawValue)", transport: .loopback, nodes: 0, samples: samples, markdown: text))
   }
 
@@ -112,7 +134,7 @@ struct BuildCommand: ParsableCommand {
 
   /// Runs a command in the clone, and returns its output.
   @discardableResult private func execute(_ command: String, in folder: String) throws -> String {
-    let cache = job.preparation != nil ? "" : #"XDG_CACHE_HOME="$0/cache""#
+    let cache = job == .cachedCI ? "" : #"XDG_CACHE_HOME="$0/cache""#
     // The variables of a calling make would change the command's options.
     return try shell(
       #"cd "$0/shoal" && env -u MAKEFLAGS -u MAKELEVEL -u SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH \#(cache) \#(command) 2>&1"#,
