@@ -46,7 +46,8 @@ struct StoreTable {
   private var members: [Member] = []
   /// The records on the disk of each machine. A restarted process finds those of the one before.
   private var disks: [[[UInt8]: [UInt8]]]
-  private var map: PlacementMap
+  /// The latest map.
+  private(set) var map: PlacementMap
   private(set) var now = Duration.seconds(100)
   private var lastCall: UInt64 = 0
   /// How many messages have arrived.
@@ -128,8 +129,13 @@ struct StoreTable {
       members[number].node.seats =
         hasQuorum
         ? SeatHolders(living: living, majority: voters.count / 2 + 1, names: voters.map(UInt64.init)) : nil
-      members[number].act { [map] in $0.use(map, former: [], isLeaving: false, in: &$1) }
+      deliver(map, to: number)
     }
+  }
+
+  /// Gives a member a map, which need not be the latest.
+  mutating func deliver(_ map: PlacementMap, to number: Int) {
+    members[number].act { $0.use(map, former: [], isLeaving: false, in: &$1) }
   }
 
   /// Lets members with copies get only the first part of what they lack. The owner sends parts of 64 KiB, and waits for

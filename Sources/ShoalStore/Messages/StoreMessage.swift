@@ -19,7 +19,9 @@ package import ShoalCore
 package enum StoreMessage {
   case call(StoreCall)
   case answer(number: UInt64, StoreOutcome, StoreVerdict)
-  case open(partition: Int, ownerEpoch: PlacementMap.Version)
+  /// `move` is the ID of the move that makes the receiver's replica, in the sender's map. It is 0 for none, and nil from
+  /// members before release 0.7.
+  case open(partition: Int, ownerEpoch: PlacementMap.Version, move: UInt64?)
   case state(ReplicaStatus)
   case patch(ReplicationBatch)
   /// The sender has applied patches (changed entries) up to a number. `isPrepared` tells that it would ask the other
@@ -59,10 +61,11 @@ package enum StoreMessage {
       bytes.writeVarint(number)
       Self.write(outcome, to: &bytes)
       if let sending = verdict.sending { bytes.writeVarint(sending) }
-    case .open(let partition, let ownerEpoch):
+    case .open(let partition, let ownerEpoch, let move):
       bytes.write(Kind.open.rawValue)
       bytes.writeVarint(UInt64(partition))
       ownerEpoch.write(to: &bytes)
+      if let move { bytes.writeVarint(move) }
     case .state(let state):
       bytes.write(Kind.state.rawValue)
       state.write(to: &bytes)
@@ -108,7 +111,9 @@ package enum StoreMessage {
         number: number, outcome, StoreVerdict(sending: reader.remaining > 0 ? try reader.readVarint() : nil))
     case .open:
       let partition = try readPartition(&reader)
-      self = .open(partition: partition, ownerEpoch: try PlacementMap.Version(from: &reader))
+      let ownerEpoch = try PlacementMap.Version(from: &reader)
+      self = .open(
+        partition: partition, ownerEpoch: ownerEpoch, move: reader.remaining > 0 ? try reader.readVarint() : nil)
     case .state: self = .state(try ReplicaStatus(from: &reader))
     case .patch: self = .patch(try ReplicationBatch(from: &reader))
     case .have:

@@ -11,6 +11,8 @@ struct FollowerState {
   private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)?
   /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
   private(set) var knownOwnerEpoch: PlacementMap.Version?
+  /// The ID of the move that makes this replica, in the owner's map; 0 for none, and nil if the owner does not tell it.
+  private var ownersMove: UInt64?
   /// Number of the session in which the owner sends patches (changed entries), chosen by this member; 0 for no session.
   private(set) var session: UInt64 = 0
   private var patches: UInt64 = 0
@@ -33,10 +35,12 @@ struct FollowerState {
     return true
   }
 
-  /// Accepts another owner, if a later map names it. Returns whether the owner has changed.
+  /// Accepts the owner that a later map names. Returns whether the owner has changed.
   mutating func follow(_ owner: NodeID, since version: PlacementMap.Version) -> Bool {
-    guard knownOwner.map({ version > $0.version && owner != $0.id }) ?? true else { return false }
-    knownOwner = (version, owner)
+    guard knownOwner.map({ version > $0.version }) ?? true else { return false }
+    // The version rises with the same owner too, because another member may have been the owner in between.
+    defer { knownOwner = (version, owner) }
+    guard owner != knownOwner?.id else { return false }
     // Patches (changed entries) of a former session may still be under way. Their sender may own the partition again.
     drop()
     return true
@@ -47,7 +51,15 @@ struct FollowerState {
     knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true
   }
 
-  mutating func noteOwnerEpoch(_ ownerEpoch: PlacementMap.Version) { knownOwnerEpoch = ownerEpoch }
+  mutating func noteOpen(ownerEpoch: PlacementMap.Version, move: UInt64?) {
+    (knownOwnerEpoch, ownersMove) = (ownerEpoch, move)
+  }
+
+  /// Whether the owner has sent all entries, and has named one of these moves. An owner with an earlier map sends entries
+  /// too, but a map in between may yet make it stop waiting for this replica. Owners before release 0.7 are trusted.
+  func isWhole(for moves: [PlacementMap.Move]) -> Bool {
+    isWhole && (ownersMove == nil || moves.contains { $0.id == ownersMove })
+  }
 
   // MARK: Patches, in which the owner sends changed entries
 

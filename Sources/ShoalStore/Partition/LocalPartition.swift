@@ -97,12 +97,13 @@ struct LocalPartition {
   }
 
   /// Follows a member that says that it is the owner, and reports to it which writes this member has.
-  mutating func open(by sender: NodeID, ownerEpoch: PlacementMap.Version, in context: inout StoreContext) {
+  mutating func open(by sender: NodeID, ownerEpoch: PlacementMap.Version, move: UInt64?, in context: inout StoreContext)
+  {
     // If this member has skipped the sender's map, only a later map shows that the sender is no longer the owner.
     let isOutdated = ownerEpoch < context.map.version && context.map.partitions[local.number].owner != sender
     guard !isOutdated, local.following.believes(sender, ownerEpoch: ownerEpoch) else { return }
     follow(sender, since: ownerEpoch, in: &context)
-    local.following.noteOwnerEpoch(ownerEpoch)
+    local.following.noteOpen(ownerEpoch: ownerEpoch, move: move)
     local.tellState(in: &context)
   }
 

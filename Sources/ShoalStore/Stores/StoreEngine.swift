@@ -62,8 +62,8 @@ package struct StoreEngine {
   /// the entries on its own disk.
   package func isComplete(_ partition: Int, from source: NodeID?) -> Bool {
     guard let source else { return !lacksRecords(of: partition) }
-    return partitions[partition].local.following.isWhole
-      && partitions[partition].local.following.knownOwner?.id == source
+    let following = partitions[partition].local.following
+    return following.knownOwner?.id == source && following.isWhole(for: context.map.partitions[partition].moves)
   }
 
   /// The first invariant of `PartitionOwner` that a partition breaks; nil if all hold.
@@ -255,8 +255,8 @@ package struct StoreEngine {
       caller.answered(number, by: sender, outcome, verdict, at: context.now)
       if caller.hasEndedMerges { merge() }
       noteCalls()
-    case .open(let partition, let ownerEpoch):
-      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, in: &$1) }
+    case .open(let partition, let ownerEpoch, let move):
+      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, move: move, in: &$1) }
     case .state(let state): asOwner(of: state.partition) { $0.begin(with: state, of: sender, &$1, in: &$2) }
     case .patch(let patch): at(known: patch.partition) { $0.local.apply(patch, from: sender, in: &$1) }
     case .have(let partition, let session, let number, let isPrepared):

@@ -12,10 +12,15 @@ struct FollowerProgress: FollowerEvidence {
   let id: NodeID
   /// Whether the partition map lists the follower's replica as complete. Otherwise the replica is still being made.
   var isComplete: Bool
+  /// The ID of the move that makes the follower's replica; 0 for none.
+  var move: UInt64 = 0
+  private var announcedMove: UInt64 = 0
   /// Number of the session that the follower began when it reported which changes it has; nil before that.
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
+  /// Whether the follower has reported writes that another replica may lack.
+  private(set) var hasUnsettledWrites = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
   private var isReset = false
@@ -60,6 +65,8 @@ struct FollowerProgress: FollowerEvidence {
 
   /// Whether answers wait for this follower. That begins before it has confirmed anything.
   var isInSync: Bool { isComplete || wasEverWhole }
+  /// Whether the follower has not been told of its present move.
+  var hasNewMove: Bool { move != 0 && move != announcedMove }
   /// Whether the follower still has to confirm changes that were sent to it.
   var isAwaited: Bool { !sent.isEmpty }
   /// When the oldest message was sent that the follower has left unconfirmed for longer than a lease; nil without one.
@@ -73,9 +80,10 @@ struct FollowerProgress: FollowerEvidence {
   /// Whether a message is under way that will renew the follower's lease, during which it accepts no other owner.
   func isRenewing(at now: Duration) -> Bool { sent.last.map { $0.at + Self.lease > now } ?? false }
 
-  mutating func begin(session: UInt64, missing: [EntryKey], isReset: Bool, sample: TTLClockSkewSample?) {
-    self.session = session
-    self.sample = sample
+  mutating func begin(with state: ReplicaStatus, missing: [EntryKey], isReset: Bool) {
+    session = state.session
+    sample = state.sample
+    hasUnsettledWrites = state.last > state.settled
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false
@@ -88,14 +96,15 @@ struct FollowerProgress: FollowerEvidence {
   /// Makes the next patch (changed entries) name the owner's term once more.
   mutating func announceEpoch() { announcedEpoch = nil }
 
-  /// Notes that the follower is asked to report which changes it has.
-  mutating func ask(at now: Duration) { askedAt = now }
+  /// Notes that the follower is asked to report which changes it has, and is told of its move.
+  mutating func ask(at now: Duration) { (askedAt, announcedMove) = (now, move) }
 
   /// Ends the follower's session, since messages with changed entries may be lost. The follower has to report again
   /// which changes it has.
   mutating func interrupt() {
     session = nil
     askedAt = nil
+    announcedMove = 0
   }
 
   /// Makes the next message with entries that the follower lacks; nil while the message before is unconfirmed, and when

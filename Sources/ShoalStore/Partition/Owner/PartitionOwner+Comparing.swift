@@ -30,7 +30,7 @@ extension PartitionOwner {
       former.filter { !known.contains($0) } + others.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
     var asked: [NodeID] = []
     updateComparison { asked = $0.witnessesToAsk(among: witnesses, in: &context) }
-    for id in asked { context.send(.open(partition: local.number, ownerEpoch: ownerEpoch), to: id) }
+    for id in asked { context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, move: 0), to: id) }
     let away = place.away.filter { $0 != context.nodeID }
     guard comparison.hasHeardEnough(for: place),
       comparison.isComplete(

@@ -8,14 +8,14 @@ extension PartitionOwner {
 
   // MARK: Sessions
 
-  /// Asks followers which writes they have, if they have not reported that yet, or have ignored a patch.
+  /// Asks followers which writes they have, if they have not reported that yet, have ignored a patch, or have a new move.
   mutating func openFollowers(_ local: borrowing LocalReplica, in context: inout StoreContext) {
-    var due: [NodeID] = []
     let now = context.now
     // While the owner waits for other replicas in memory, a report stays valid. It may have several megabytes.
     let known = comparison.map { $0.isOfDisks ? [:] : $0.states } ?? [:]
-    for place in followers.indices where known[followers[place].id] == nil {
+    for place in followers.indices where known[followers[place].id] == nil || followers[place].hasNewMove {
       let id = followers[place].id
+      if followers[place].hasNewMove { followers[place].interrupt() }
       if let since = followers[place].silentSince(at: now), context.checkHandled(id, allSentBy: since) {
         followers[place].interrupt()
       }
@@ -24,9 +24,8 @@ extension PartitionOwner {
         guard now >= asked + Self.openInterval, context.checkHandled(id, allSentBy: asked) else { continue }
       }
       followers[place].ask(at: now)
-      due.append(id)
+      context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, move: followers[place].move), to: id)
     }
-    for id in due { context.send(.open(partition: local.number, ownerEpoch: ownerEpoch), to: id) }
   }
 
   /// Handles a member's report on which writes it has, and begins to send the missing ones.
@@ -45,7 +44,7 @@ extension PartitionOwner {
     }
     guard let place = place(of: sender) else { return }
     let (missing, isReset) = local.replica.missing(at: state)
-    followers[place].begin(session: state.session, missing: missing, isReset: isReset, sample: state.sample)
+    followers[place].begin(with: state, missing: missing, isReset: isReset)
     sendParts(local, in: &context)
   }
 
@@ -113,11 +112,16 @@ extension PartitionOwner {
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
+    // Parts undo the writes that this member lacks. A former owner that has not reported may miss this term, get the
+    // partition back, and acknowledge those writes by the confirmations that it had before.
+    let mayUndo =
+      if case .catchingUp = phase { followers.allSatisfy { !$0.isComplete || $0.session != nil } } else { true }
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
     let mayAddReplica = !local.mayFormerOwnerRead(in: context)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
+      guard mayUndo || !followers[place].hasUnsettledWrites else { continue }
       guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)

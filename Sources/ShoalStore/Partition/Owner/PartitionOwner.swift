@@ -24,7 +24,8 @@ struct PartitionOwner {
     /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
     case comparing(ReplicaComparison)
     /// The owner has every acknowledged write, unless a cluster without a quorum has split. It sends the followers what
-    /// they lack, and waits until the lease of a former owner has ended.
+    /// they lack, but undoes no write before all complete replicas have reported. It waits until the lease of a former
+    /// owner has ended.
     case catchingUp
     /// The owner waits until all complete replicas have stored the first version of its term, which belongs to no write.
     case beginningTerm(firstVersion: UInt64)
@@ -73,6 +74,7 @@ struct PartitionOwner {
     followers = (place.holders.dropFirst() + place.moves.map(\.target)).map { id in
       var follower = before.first { $0.id == id } ?? FollowerProgress(id: id, isComplete: false)
       follower.isComplete = place.holders.contains(id)
+      follower.move = place.moves.first { $0.target == id }?.id ?? 0
       return follower
     }
     openFollowers(local, in: &context)
