@@ -18,7 +18,7 @@ import Testing
       acknowledged += keys.count
       let again: Comment = "SHOAL_STORE_SEEDS=\(seed) make test ONLY=MissedMapTests"
       #expect(history.staleReads == [], again)
-      #expect(history.finishesMove(), again)
+      #expect(history.stalledTarget == nil, again)
       #expect(history.lost(of: keys) == [], again)
     }
     if seeds.count >= 100 { #expect(acknowledged > seeds.count) }
@@ -77,6 +77,20 @@ import Testing
     #expect(skipping.run(for: .milliseconds(50)) { $0.isComplete(at: 2, from: 0) } != nil)
     for map in [drop, table.map] { table.deliver(map, to: 0) }
     #expect(table.run(for: .milliseconds(50)) { $0.isComplete(at: 2, from: 0) } != nil)
+  }
+
+  @Test("a member that has dropped a new replica by a late map gets it again")
+  func lateTarget() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1])
+    table.place([0, 1], on: [0, 1])
+    let late = table.map
+    table.place([0, 1], moves: [2], on: [0, 1])
+    table.run(for: .seconds(2))
+    table.deliver(late, to: 2)
+    table.run(for: .seconds(2))
+    table.deliver(table.map, to: 2)
+    #expect(table.run(for: .seconds(1)) { $0.isComplete(at: 2, from: 0) } != nil)
   }
 
   @Test("a new owner can replace a replica that it cannot reach")
@@ -170,13 +184,13 @@ private struct MissedMaps {
     if holders[0] != owner { target = nil }
   }
 
-  /// Whether a new replica would become complete if all faults ended now.
-  func finishesMove() -> Bool {
-    guard let target else { return true }
+  /// The member whose new replica would not become complete if all faults ended now.
+  var stalledTarget: Int? {
+    guard let target else { return nil }
     var table = table
     table.loses = { _, _, _ in false }
     for member in Self.members where !unseen[member].isEmpty { table.deliver(table.map, to: member) }
-    return table.run(for: .seconds(5)) { $0.isComplete(at: target, from: holders[0]) } != nil
+    return table.run(for: .seconds(5)) { $0.isComplete(at: target, from: holders[0]) } == nil ? target : nil
   }
 
   /// Ends all members but one with a complete replica, and returns the keys that it lacks.

@@ -325,9 +325,11 @@ import Testing
     #expect(table.longestMessage < 1_400_000)
   }
 
-  @Test("entries that were under way for a copy that was given up do not complete the next one")
-  func latePatch() throws {
+  @Test(
+    "entries that were under way for a copy that was given up do not complete the next one", arguments: [false, true])
+  func latePatch(hasEarlierOwner: Bool) throws {
     var table = pair(members: 3)
+    if hasEarlierOwner { table.earlierReleases = [0] }
     var late: StoreMessage?
     table.loses = { message, _, receiver in
       guard case .patch = message, receiver == 2 else { return false }

@@ -58,8 +58,11 @@ struct FollowerState {
   /// Whether the owner has sent all entries, and has named one of these moves. An owner with an earlier map sends entries
   /// too, but a map in between may yet make it stop waiting for this replica. Owners before release 0.7 are trusted.
   func isWhole(for moves: [PlacementMap.Move]) -> Bool {
-    isWhole && (ownersMove == nil || moves.contains { $0.id == ownersMove })
+    isWhole && (ownersMove == nil || wasOpened(for: moves))
   }
+
+  /// Whether the owner has named one of these moves when it last asked for this member's report.
+  func wasOpened(for moves: [PlacementMap.Move]) -> Bool { moves.contains { $0.id == ownersMove } }
 
   // MARK: Patches, in which the owner sends changed entries
 

@@ -84,9 +84,12 @@ struct LocalPartition {
       resign(in: &context)
     }
     // This member is to fetch the partition again. It had lost the partition for a while, perhaps unnoticed, so its
-    // replica may be old. So may entries that are still on their way, which must not complete the new replica.
+    // replica may be old. So may entries that are still on their way, which must not complete the new replica. And an
+    // earlier map may have made it drop the entries that the owner has sent for this move.
     let isAskedAnew = place.moves.contains { $0.target == nodeID && before?.moves.contains($0) == false }
-    if isAskedAnew, local.following.session != 0 { local.tellState(in: &context) }
+    if isAskedAnew, local.following.session != 0 || local.following.wasOpened(for: place.moves) {
+      local.tellState(in: &context)
+    }
     let keepers = place.keepers
     let isNamed =
       keepers.contains(nodeID) || place.moves.contains { $0.target == nodeID }
