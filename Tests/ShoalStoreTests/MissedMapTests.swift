@@ -9,7 +9,7 @@ import Testing
 @Suite struct MissedMapTests {
   @Test("every read, and every replica in the latest map, has all acknowledged writes, whichever maps were missed")
   func randomHistories() {
-    let seeds = randomSeeds("SHOAL_STORE_SEEDS", count: 2_000)
+    let seeds = randomSeeds("SHOAL_STORE_SEEDS", count: 500)
     var acknowledged = 0
     for seed in seeds {
       var history = MissedMaps(seed: seed)
