@@ -35,7 +35,8 @@ struct Item: Codable { var customer: String, number: Int }
 /// A new item, which the owner of its basket sends to the other members with a replica of the basket.
 struct Copied: Codable { var item: Item }
 struct BasketQuestion: Codable { var customer: String }
-struct PartitionQuestion: Codable { var partition: Int }
+/// Asks for the items of a partition. `epoch` and `revision` are the version of the asking member's partition map.
+struct PartitionQuestion: Codable { var partition: Int, epoch: UInt64, revision: UInt64 }
 struct NotOwner: Error, Codable {}
 
 /// Starts a member that keeps baskets.
@@ -68,13 +69,12 @@ func startBasketServer(_ configuration: MeshConfiguration) async throws -> Mesh 
     guard let mesh = message.mesh, mesh.placement.isOwner(of: question.customer) else { throw NotOwner() }
     return shelf.items(in: mesh.placement.partition(of: question.customer)).filter { $0.customer == question.customer }
   }
-  // Answers a member that begins to copy a partition. Waits until the placement names the asking member, so that it
-  // also gets new items, and then returns the present ones.
+  // Answers a member that begins to copy a partition. Waits for that member's map or a later one, so that it also gets
+  // new items, and then returns the present ones. An earlier map may name the member too, and the next one drop it.
   configuration.handlers.onRequest(PartitionQuestion.self) { question, message in
     guard let mesh = message.mesh else { throw NotOwner() }
-    for await _ in mesh.placement.maps where others(with: question.partition, in: mesh).contains(message.sender) {
-      break
-    }
+    let asked = (question.epoch, question.revision)
+    for await map in mesh.placement.maps where (map.version.epoch, map.version.revision) >= asked { break }
     return shelf.items(in: question.partition)
   }
 
@@ -86,8 +86,9 @@ func startBasketServer(_ configuration: MeshConfiguration) async throws -> Mesh 
         continue
       }
       do {
-        let items = try await mesh.request(
-          PartitionQuestion(partition: move.partition), to: source, expecting: [Item].self)
+        let version = mesh.placement.map.version
+        let question = PartitionQuestion(partition: move.partition, epoch: version.epoch, revision: version.revision)
+        let items = try await mesh.request(question, to: source, expecting: [Item].self)
         shelf.put(items, into: move.partition)
         move.complete()
       } catch { move.fail() }
