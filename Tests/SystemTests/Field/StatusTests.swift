@@ -1,5 +1,6 @@
 import Foundation
 import Programs
+import ShoalAdmin
 import Testing
 
 extension FieldTests {
@@ -16,6 +17,23 @@ extension FieldTests {
       try await network.until("\(name) is well") { network.isHealthy(name) }
     }
 
+    /// Cuts n3 off, so that it is declared dead in its present incarnation.
+    ///
+    /// On a busy machine, n3 may refute a suspicion just as its link goes down. That record outranks the death, so flap
+    /// damping does not see this outage, and another one is needed.
+    private func cutOffN3(in network: FieldNetwork) async throws {
+      func incarnation(at name: String) throws -> UInt64 {
+        try #require(network.members(at: name)?.first { $0.name == "n3" }).incarnation
+      }
+      try network.on("n3", "ip link set eth0 down")
+      try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
+      try await awaitStatus(of: "n1", says: "n3 died", in: network)
+      guard try incarnation(at: "n3") > incarnation(at: "n1") else { return }
+      try network.on("n3", "ip link set eth0 up")
+      for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
+      try await cutOffN3(in: network)
+    }
+
     @Test("an agent whose seed does not answer says that it has not joined")
     func outside() async throws {
       try await FieldNetwork.run { network in
@@ -30,16 +48,12 @@ extension FieldTests {
       try await FieldNetwork.run { network in
         try await network.startCluster(["n1", "n2", "n3"], ["--expected-size", "3"])
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
-        try network.on("n3", "ip link set eth0 down")
-        try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
+        try await cutOffN3(in: network)
         try await awaitStatus(of: "n1", says: "1 of 3 voters is down: n3", in: network)
-        try await awaitStatus(of: "n1", says: "n3 died", in: network)
         try network.on("n3", "ip link set eth0 up")
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
         // Only a member that is cut off again soon must wait.
-        try network.on("n3", "ip link set eth0 down")
-        try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
-        try await awaitStatus(of: "n1", says: "n3 died", in: network)
+        try await cutOffN3(in: network)
         try network.on("n3", "ip link set eth0 up")
         try await awaitStatus(of: "n3", says: "Other members declared n3 dead", in: network)
         for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
