@@ -262,7 +262,7 @@ bench-full: build standalone ## Measure all of bench/RESULTS.md, which takes hou
 goals: shoal-bench ## Measure every simulated goal against its bound; takes minutes: make goals ARGS=--quick
 	.build/release/shoal-bench goals $(ARGS)
 
-ablation: shoal-bench ## Measure the effect of each feature by switching it off; takes half an hour or more.
+ablation: shoal-bench ## Measure the effect of each feature by switching it off; takes a quarter of an hour.
 	.build/release/shoal-bench ablation $(ARGS)
 
 rivals: ## Build and install the systems that Shoal is compared with, and their clients. Installs what is missing.
