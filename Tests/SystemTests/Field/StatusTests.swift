@@ -1,6 +1,7 @@
 import Foundation
 import Programs
 import ShoalAdmin
+import ShoalCore
 import Testing
 
 extension FieldTests {
