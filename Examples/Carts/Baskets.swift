@@ -74,8 +74,11 @@ func startBasketServer(_ configuration: MeshConfiguration) async throws -> Mesh 
   configuration.handlers.onRequest(PartitionQuestion.self) { question, message in
     guard let mesh = message.mesh else { throw NotOwner() }
     let asked = (question.epoch, question.revision)
-    for await map in mesh.placement.maps where (map.version.epoch, map.version.revision) >= asked { break }
-    return shelf.items(in: question.partition)
+    for await map in mesh.placement.maps where (map.version.epoch, map.version.revision) >= asked {
+      return shelf.items(in: question.partition)
+    }
+    // This member has stopped before it got that map.
+    throw NotOwner()
   }
 
   let mesh = try await Mesh.start(configuration)
