@@ -82,5 +82,6 @@ extension World {
     machines[Int(machine)].states[PlacementComponent.name] = PersistedComponentData(state: state, records: [:])
     if !keepingState { machines[Int(machine)].memory = nil }
     wiped.insert(name)
+    if !keepingState, seats(at: name) == [StableHash.hash(of: name)] { mapLostAt = now }
   }
 }

@@ -21,6 +21,8 @@ struct DataLossChecker {
     let waited: Duration
     /// Whether any write had been acknowledged. A replica without any cannot be told from a missing one.
     let hadWrites: Bool
+    /// When the map before came into force.
+    let formerMapAt: Duration
   }
 
   private struct Record {
@@ -37,6 +39,7 @@ struct DataLossChecker {
 
   private var records: [Record] = []
   private(set) var losses: [Loss] = []
+  private var latestMapAt = Duration.zero
 
   /// Number of owners after which replicas may have no common history left; see `Lineage`.
   private static let ownerLimit = 16
@@ -58,6 +61,7 @@ struct DataLossChecker {
   /// Takes the next partition map. Returns the partitions for which it reports a new loss.
   mutating func follow(_ map: PlacementMap, at now: Duration, hasWrites: (Int) -> Bool) -> [Int] {
     if records.count != map.partitions.count { records = map.partitions.map { _ in Record() } }
+    let formerMapAt = exchange(&latestMapAt, with: now)
     return map.partitions.indices.filter { number in
       let (partition, record) = (map.partitions[number], records[number])
       records[number].latest = partition
@@ -81,7 +85,7 @@ struct DataLossChecker {
         Loss(
           partition: number, time: now, replicas: replicas, offered: record.offered, isSingle: record.isSingle,
           waited: now - (record.stoppedAt ?? now),
-          hadWrites: hasWrites(number)))
+          hadWrites: hasWrites(number), formerMapAt: formerMapAt))
       return true
     }
   }
@@ -97,6 +101,8 @@ extension World {
   /// than partitions wait. Members that had handed everything over and left before the loss explain nothing.
   func isExplained(_ loss: DataLossChecker.Loss, _ configuration: PlacementConfiguration) -> Bool {
     guard loss.hadWrites else { return true }
+    // No coordinator can rule out later maps once the only voter has lost its own, so the next map reports every partition.
+    if let mapLostAt, loss.formerMapAt <= mapLostAt, mapLostAt <= loss.time { return true }
     let processes = loss.replicas.compactMap { nodeByID[$0.id].map { nodes[Int($0)] } }
     func hadLeft(_ node: SimulatedNode) -> Bool {
       node.hasHandedOver && node.endedAt.map { SimulationClock.elapsed(at: $0) <= loss.time } == true

@@ -56,6 +56,8 @@ public final class World {
   var disksMove = false
   /// Names of the machines that have lost a disk.
   var wiped: Set<String> = []
+  /// When the quorum's only voter lost its state file, and with it the partition map; nil if it has not.
+  var mapLostAt: Duration?
   /// Names of the members that an operator has evicted, also after their processes had ended.
   var evicted: Set<String> = []
   var nodeByID: [NodeID: Int32] = [:]

@@ -113,9 +113,10 @@ import Testing
 
   /// - 9600197: a vote moved back and forth while a better voter was not stable yet.
   /// - 9600232: the scenario did not correct the wrong clock of a machine whose process had ended.
+  /// - 2701090195: the only voter left and lost its disk, after which all partitions are rightly reported as restarted.
   @Test(
     "long scenarios with zones", .enabled(if: LongSearch.isOn, "needs SHOAL_LONG_SEARCH"),
-    arguments: [9_600_197, 9_600_232])
+    arguments: [9_600_197, 9_600_232, 2_701_090_195])
   func longScenariosWithZones(seed: UInt64) {
     let outcome = Scenario(seed: seed, ticks: 1_500, storesOnDisk: true).run()
     #expect(outcome.violations.isEmpty, "\(outcome.violations)")
