@@ -142,6 +142,30 @@ import Testing
     #expect(table.run(for: .seconds(3)) { $0.isDone(third) } != nil)
   }
 
+  @Test(
+    "a write that was undone in an unfinished catch-up is not acknowledged by the next owner", arguments: [0, 2])
+  func halfUndone(nextOwner: Int) {
+    var table = StoreTable(members: 4)
+    table.place([0, 1, 2])
+    let keys = (0..<4).map { EntryKey("box/\($0)") }
+    func setAll(to value: UInt8) -> [UInt64] {
+      let bytes = [UInt8](repeating: value, count: 40_000)
+      return keys.map { table.call(.set(bytes, life: nil, condition: .always), on: $0, at: 3) }
+    }
+    let first = setAll(to: 1)
+    #expect(table.run(for: .seconds(3)) { first.allSatisfy($0.isDone) } != nil)
+    table.loses = { message, _, receiver in if case .patch = message { receiver == 1 } else { false } }
+    let calls = setAll(to: 2)
+    table.run(for: .milliseconds(20))
+    table.place([1, 0, 2])
+    table.sendOnePart(to: [0, 2])
+    table.end(1)
+    table.loses = { _, _, _ in false }
+    table.place([nextOwner, 2 - nextOwner])
+    #expect(table.run(for: .seconds(5)) { table in calls.allSatisfy { table.outcome(of: $0) != nil } } != nil)
+    for (key, call) in zip(keys, calls) where table.isDone(call) { #expect(table.value(key, at: 3) == 2) }
+  }
+
   @Test("a change waits for the disks of all holders", arguments: [0, 1])
   func heldDisk(member: Int) {
     var table = pair()

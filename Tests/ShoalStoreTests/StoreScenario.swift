@@ -8,7 +8,8 @@ import ShoalStore
 /// answer as the owner. `AnswerChecker` judges all answers.
 struct StoreScenario {
   /// What happens besides lost messages, hanging disks, and new owners. Every plot has one death at most.
-  enum Plot { case oneDeath, powerLosses, earlierRelease, noQuorum }
+  /// Most writes ask for a majority of the copies, except in `allCopies`, where no owner has to compare replicas.
+  enum Plot { case oneDeath, powerLosses, earlierRelease, noQuorum, allCopies }
 
   private static let stepCount = 120
   private static let keys = (0..<6).map { EntryKey("box/\($0)") }
@@ -33,6 +34,7 @@ struct StoreScenario {
   init(_ plot: Plot, seed: UInt64, isTold: Bool = false) {
     (self.plot, self.isTold, random) = (plot, isTold, PRNG(seed: seed))
     table.hasQuorum = plot != .noQuorum
+    table.usesMajorities = plot != .allCopies
     if plot == .earlierRelease { table.earlierReleases = [random.below(6)] }
   }
 

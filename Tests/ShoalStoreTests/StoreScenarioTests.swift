@@ -18,6 +18,9 @@ import Testing
   @Test("changes stay and additions count once without a quorum")
   func noQuorum() { play(.noQuorum, count: 10) }
 
+  @Test("changes stay and additions count once when all writes wait for all copies")
+  func allCopies() { play(.allCopies, count: 10) }
+
   /// - Parameter count: how many scenarios are played unless SHOAL_STORE_SEEDS names others.
   private func play(_ plot: StoreScenario.Plot, count: UInt64) {
     let seeds = randomSeeds("SHOAL_STORE_SEEDS", count: count)

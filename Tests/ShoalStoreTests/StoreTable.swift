@@ -56,6 +56,8 @@ struct StoreTable {
   private(set) var longestMessage = 0
   /// Whether a quorum keeps two sides of a split from both changing entries.
   var hasQuorum = true
+  /// Whether calls may ask for a majority of the copies. Otherwise they wait for all.
+  var usesMajorities = true
   /// How many bytes each update returns.
   var replyLength = 1
   /// Members whose disks take nothing at present.
@@ -169,7 +171,7 @@ struct StoreTable {
     _ operation: StoreOperation, on key: EntryKey = "box/key", at number: Int, timeout: Duration = .seconds(60)
   ) -> UInt64 {
     lastCall += 1
-    let known = earlierReleases.contains(number) ? earlierOperation(operation) : operation
+    let known = earlierReleases.contains(number) || !usesMajorities ? earlierOperation(operation) : operation
     members[number].act { [lastCall] in
       $0.begin(known, on: key, timeout: timeout, token: lastCall, in: &$1)
     }

@@ -65,6 +65,16 @@ struct CallResults {
     if results.capacity > 8 * results.count + 16 { results = Dictionary(uniqueKeysWithValues: Array(results)) }
   }
 
+  /// Drops the results of the writes after a version.
+  mutating func forget(after version: UInt64) {
+    guard results.values.contains(where: { $0.contains { $0.version > version } }) else { return }
+    let kept = all.filter { $0.version <= version }
+    self = CallResults()
+    for result in kept {
+      replyBytes += Self.insert(result, into: &results[result.call.caller, default: []], dropsAnswered: false)
+    }
+  }
+
   var callers: some Sequence<NodeID> { results.keys }
 
   /// All recorded results of calls, in an order that is the same in each run.

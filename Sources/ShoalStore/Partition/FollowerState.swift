@@ -189,7 +189,8 @@ extension LocalReplica {
       replica.forgetResults(until: patch.isForgetful ? context.now + Self.memoryOfCalls : nil)
       replica.keepResults(since: following.knownOwnerEpoch)
     }
-    for note in patch.notes { replica.note(note) }
+    // The patch that completes this replica repeats the results of earlier ones.
+    if patch.isWhole { for note in patch.notes { replica.note(note) } }
     replica.extendReach(by: patch)
     if patch.isWhole, replica.isNaming {
       removeUnnamed(in: &context)

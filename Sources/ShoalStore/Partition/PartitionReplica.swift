@@ -126,9 +126,12 @@ struct PartitionReplica {
     if lostResults?.knownSince == nil { lostResults?.knownSince = ownerEpoch }
   }
 
-  /// Refuses repeated calls for a while, since this replica has changes without the results of their calls. Known results
-  /// stay.
-  mutating func refuseRepeatedCalls(until end: Duration) { lostResults = (end, nil) }
+  /// Refuses repeated calls for a while, since this replica has taken entries from another one without the results of their
+  /// calls. Those entries may have undone unsettled writes, so only the results of settled ones stay.
+  mutating func refuseRepeatedCalls(until end: Duration) {
+    results.forget(after: settled)
+    lostResults = (end, nil)
+  }
 
   /// Drops the recorded results of a member's calls.
   mutating func forget(_ caller: NodeID) { results.forget(caller) }

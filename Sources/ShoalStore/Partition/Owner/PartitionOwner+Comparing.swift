@@ -86,8 +86,7 @@ extension PartitionOwner {
     // A list from the beginning leaves out removed entries, so all earlier removals count as forgotten.
     let forgotten = local.replica.isNaming ? page.position.version : local.replica.forgotten
     local.removeUnnamed(in: &context)
-    local.replica.become(replicaOf: history, settled: state.settled, forgotten: forgotten)
-    // While a later owner undoes the last changes of a former replica, that member still has the results of their calls.
+    // A member before release 0.7 keeps the results of calls while a later owner undoes their writes.
     let isComplete = context.map.partitions[local.number].holders.contains(source)
     if let answered = state.answered, isComplete || answered.reach.isExact {
       local.replica.forgetResults(until: answered.isForgetful ? context.now + LocalReplica.memoryOfCalls : nil)
@@ -96,6 +95,8 @@ extension PartitionOwner {
       // The source has not told the results of calls, or they cannot be trusted.
       local.replica.refuseRepeatedCalls(until: context.now + LocalReplica.memoryOfCalls)
     }
+    // Until here, `settled` has told which of this member's own results still hold.
+    local.replica.become(replicaOf: history, settled: state.settled, forgotten: forgotten)
     let complete = context.hasQuorum ? nil : state.answered?.reach.version ?? state.last
     local.replica.completeReach()
     local.replica.begin(ownerEpoch, after: complete)

@@ -106,8 +106,8 @@ struct ReplicaComparison {
       let isExact = state.answered?.reach.isExact ?? true
       guard let history = state.history, let reached = state.place else { return nil }
       if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
-      // A former owner that returns has changes that no other member has. While a later owner undoes them, this member
-      // still has the results of their calls.
+      // A former owner that returns has changes that no other member has. While a later owner undoes them, a member
+      // before release 0.7 still has the results of their calls.
       guard former.contains(id) || followers.contains(where: { $0.id == id && ($0.isComplete || isExact) }),
         history.contains(place.version, of: place.ownerEpoch)
       else { return nil }
