@@ -8,7 +8,7 @@ import ShoalStore
 /// answer as the owner. `AnswerChecker` judges all answers.
 struct StoreScenario {
   /// What happens besides lost messages, hanging disks, and new owners. Every plot has one death at most.
-  /// Most writes ask for a majority of the copies, except in `allCopies`, where no owner has to compare replicas.
+  /// Most writes ask for a majority of the copies, except in `allCopies`.
   enum Plot { case oneDeath, powerLosses, earlierRelease, noQuorum, allCopies }
 
   private static let stepCount = 120
