@@ -14,12 +14,8 @@ import Testing
     for seed in seeds {
       var history = MissedMaps(seed: seed)
       for _ in 0..<8 { history.takeStep() }
-      let keys = history.acknowledgedKeys
-      acknowledged += keys.count
-      let again: Comment = "SHOAL_STORE_SEEDS=\(seed) make test ONLY=MissedMapTests"
-      #expect(history.staleReads == [], again)
-      #expect(history.stalledTarget == nil, again)
-      #expect(history.lost(of: keys) == [], again)
+      acknowledged += history.acknowledgedKeys.count
+      #expect(history.end() == [], "SHOAL_STORE_SEEDS=\(seed) make test ONLY=MissedMapTests")
     }
     if seeds.count >= 100 { #expect(acknowledged > seeds.count) }
   }
@@ -62,6 +58,44 @@ import Testing
     #expect(table.value(at: 2) == 1)
   }
 
+  @Test("an owner by a late map undoes no write that was acknowledged under a later map")
+  func lateOwner() {
+    var table = StoreTable(members: 3)
+    table.place([1, 0, 2])
+    table.run(for: .seconds(2))
+    table.place([0, 1, 2], on: [])
+    let late = table.map
+    table.place([1, 2], on: [1])
+    let write = table.set(1, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    // Meanwhile the follower learns that the write was acknowledged.
+    table.run(for: .seconds(2))
+    table.deliver(late, to: 0)
+    table.run(for: .milliseconds(20))
+    table.end(1)
+    table.place([2], copies: 1)
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("a new owner does not go on by the report of a member that has died before its writes were fetched")
+  func deadWitness() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1, 2])
+    let write = StoreOperation.set([1], life: nil, traits: .isAnsweredByMajority, condition: .always)
+    _ = table.call(write, on: "box/first", at: 0)
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 2] }
+    let call = table.call(write, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
+    table.place([2, 0, 1])
+    table.run(for: .milliseconds(20))
+    table.end(1)
+    table.place([2], majority: [0, 1, 2], copies: 1)
+    #expect(table.value(at: 2) == nil)
+    table.loses = { _, _, _ in false }
+    #expect(table.value(at: 2) == 1)
+  }
+
   @Test("a replica that was dropped is not complete again before its owner knows that")
   func lateDrop() {
     var table = StoreTable(members: 3)
@@ -93,6 +127,19 @@ import Testing
     #expect(table.run(for: .seconds(1)) { $0.isComplete(at: 2, from: 0) } != nil)
   }
 
+  @Test("a move of an idle partition completes although the target's report on its late map is lost")
+  func lostReport() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1])
+    table.place([0, 1], moves: [2], on: [0, 1])
+    table.run(for: .seconds(3))
+    table.loses = { message, _, _ in if case .state = message { true } else { false } }
+    table.deliver(table.map, to: 2)
+    table.run(for: .milliseconds(20))
+    table.loses = { _, _, _ in false }
+    #expect(table.run(for: .seconds(5)) { $0.isComplete(at: 2, from: 0) } != nil)
+  }
+
   @Test("a new owner can replace a replica that it cannot reach")
   func unreachableReplica() {
     var table = StoreTable(members: 4)
@@ -117,88 +164,5 @@ import Testing
     table.run(for: .milliseconds(20))
     table.loses = { _, _, _ in false }
     #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 2, from: 1) } != nil)
-  }
-}
-
-/// A random history of one partition on four members.
-private struct MissedMaps {
-  private static let members = Array(0..<4)
-
-  private var table = StoreTable(members: members.count)
-  private var random: PRNG
-  /// The members with complete replicas in the latest map, the owner first.
-  private var holders = [0, 1, 2]
-  /// The member that the latest map gives a new replica.
-  private var target: Int?
-  /// For each member, the maps after its present one, oldest first.
-  private var unseen = [[PlacementMap]](repeating: [], count: members.count)
-  private var writes: [(key: EntryKey, call: UInt64)] = []
-  /// Reads of keys whose writes had been acknowledged.
-  private var reads: [(key: EntryKey, call: UInt64)] = []
-
-  init(seed: UInt64) {
-    random = PRNG(seed: seed)
-    table.place(holders)
-    table.run(for: .seconds(2))
-  }
-
-  var acknowledgedKeys: [EntryKey] { writes.filter { table.isDone($0.call) }.map(\.key) }
-  var staleReads: [EntryKey] {
-    reads.filter { if case .found(nil) = table.outcome(of: $0.call) { true } else { false } }.map(\.key)
-  }
-
-  /// Breaks other links, may change the map, gives some members a later map, and begins reads and a write.
-  mutating func takeStep() {
-    let links = Self.members.flatMap { one in (0..<one).map { Set([one, $0]) } }
-    let broken = links.filter { _ in random.below(4) == 0 }
-    table.loses = { _, sender, receiver in broken.contains([sender, receiver]) }
-    if random.below(4) > 0 {
-      changeMap()
-      table.place(holders, moves: target.map { [$0] } ?? [], on: [])
-      for member in Self.members { unseen[member].append(table.map) }
-    }
-    for member in Self.members where !unseen[member].isEmpty && random.below(3) > 0 {
-      let count = random.below(2) == 0 ? unseen[member].count : 1 + random.below(unseen[member].count)
-      table.deliver(unseen[member][count - 1], to: member)
-      unseen[member].removeFirst(count)
-    }
-    if let key = acknowledgedKeys.last { reads += Self.members.map { (key, table.call(.get, on: key, at: $0)) } }
-    let key = EntryKey("box/\(writes.count)")
-    writes.append((key, table.set(1, on: key, at: Self.members[random.below(Self.members.count)])))
-    table.run(for: .milliseconds([3, 20, 300, 1_500][random.below(4)]))
-  }
-
-  /// Hands the partition over, drops a replica, or begins a new one.
-  private mutating func changeMap() {
-    let owner = holders[0]
-    if let target, unseen[target].isEmpty, table.isComplete(at: target, from: owner) {
-      holders.append(target)
-      self.target = nil
-    } else if holders.count > 2, random.below(3) == 0 {
-      holders.remove(at: random.below(holders.count))
-    } else if holders.count == 2, target == nil, random.below(4) > 0 {
-      target = Self.members.filter { !holders.contains($0) }[random.below(2)]
-    } else {
-      holders.swapAt(0, random.below(holders.count))
-    }
-    if holders[0] != owner { target = nil }
-  }
-
-  /// The member whose new replica would not become complete if all faults ended now.
-  var stalledTarget: Int? {
-    guard let target else { return nil }
-    var table = table
-    table.loses = { _, _, _ in false }
-    for member in Self.members where !unseen[member].isEmpty { table.deliver(table.map, to: member) }
-    return table.run(for: .seconds(5)) { $0.isComplete(at: target, from: holders[0]) } == nil ? target : nil
-  }
-
-  /// Ends all members but one with a complete replica, and returns the keys that it lacks.
-  mutating func lost(of keys: [EntryKey]) -> [EntryKey] {
-    let survivor = holders[random.below(holders.count)]
-    for member in Self.members where member != survivor { table.end(member) }
-    table.loses = { _, _, _ in false }
-    table.place([survivor], copies: 1)
-    return keys.filter { table.value($0, at: survivor) != 1 }
   }
 }

@@ -8,8 +8,7 @@ import ShoalStore
 /// answer as the owner. `AnswerChecker` judges all answers.
 struct StoreScenario {
   /// What happens besides lost messages, hanging disks, and new owners. Every plot has one death at most.
-  /// Most writes ask for a majority of the copies, except in `allCopies`.
-  enum Plot { case oneDeath, powerLosses, earlierRelease, noQuorum, allCopies }
+  enum Plot { case oneDeath, powerLosses, earlierRelease, noQuorum }
 
   private static let stepCount = 120
   private static let keys = (0..<6).map { EntryKey("box/\($0)") }
@@ -30,16 +29,19 @@ struct StoreScenario {
   /// The member that is making a copy, and the one whose place it takes; nil for an additional copy.
   private var move: (target: Int, replaced: Int?)?
 
-  /// - Parameter isTold: whether to print what happens.
-  init(_ plot: Plot, seed: UInt64, isTold: Bool = false) {
+  /// - Parameters:
+  ///   - usesMajorities: whether most writes ask for a majority of the copies. Otherwise all of them wait for all copies.
+  ///   - isTold: whether to print what happens.
+  init(_ plot: Plot, usesMajorities: Bool, seed: UInt64, isTold: Bool = false) {
     (self.plot, self.isTold, random) = (plot, isTold, PRNG(seed: seed))
     table.hasQuorum = plot != .noQuorum
-    table.usesMajorities = plot != .allCopies
+    table.usesMajorities = usesMajorities
     if plot == .earlierRelease { table.earlierReleases = [random.below(6)] }
   }
 
   mutating func play() {
-    tell("members of an earlier release: \(table.earlierReleases.sorted())")
+    tell(
+      "writes by majority: \(table.usesMajorities), members of an earlier release: \(table.earlierReleases.sorted())")
     place()
     change(Self.keys[0])
     waitForAnswers(for: .seconds(3))

@@ -68,6 +68,9 @@ struct StoreTable {
   var presumedDead: Set<Int> = []
   /// Whether a message is lost on its way.
   var loses: (_ message: StoreMessage, _ sender: Int, _ receiver: Int) -> Bool = { _, _, _ in false }
+  /// Whether the messages from one member to another wait at present. They arrive later, in their order.
+  var stalls: (_ sender: Int, _ receiver: Int) -> Bool = { _, _ in false }
+  private var stalled: [(bytes: [UInt8], sender: Int, receiver: Int)] = []
 
   init(members count: Int, partitions: Int = 1) {
     var configuration = PlacementConfiguration()
@@ -232,7 +235,8 @@ struct StoreTable {
       !members[number].node.messages.isEmpty
         || !heldDisks.contains(number) && !members[number].node.unwrittenRecords.isEmpty
     }
-    return isUnderWay || listener.hasWorks ? now : running.compactMap { members[$0].stores.nextDeadline }.min()
+    if isUnderWay || listener.hasWorks || stalled.contains(where: { !stalls($0.sender, $0.receiver) }) { return now }
+    return running.compactMap { members[$0].stores.nextDeadline }.min()
   }
 
   private mutating func carryOutUpdates() {
@@ -260,6 +264,9 @@ struct StoreTable {
   }
 
   private mutating func carryMessages() {
+    let waiting = stalled
+    stalled = []
+    for message in waiting { carry(message.bytes, from: message.sender, to: id(message.receiver)) }
     for sender in members.indices where members[sender].isRunning {
       let (written, all) = (members[sender].node.writtenVersion, members[sender].node.messages)
       let ready = all.prefix { $0.after <= written }
@@ -300,6 +307,7 @@ struct StoreTable {
 
   private mutating func carry(_ bytes: [UInt8], from sender: Int, to receiver: NodeID) {
     let other = members.firstIndex { $0.node.nodeID == receiver }
+    if let other, stalls(sender, other) { return stalled.append((bytes, sender, other)) }
     let isEarlier = earlierReleases.contains(sender) || other.map(earlierReleases.contains) ?? false
     guard let message = isEarlier ? earlierMessage(bytes) : try? StoreMessage(bytes.rawSpan) else { return }
     if receiver == Self.coordinator {

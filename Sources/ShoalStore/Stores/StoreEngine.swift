@@ -372,7 +372,12 @@ package struct StoreEngine {
       for number in partitions.indices where partitions[number].local.surplus == .kept {
         at(number) { $0.local.retire(in: &$1) }
       }
-      for number in ownedPartitions { asOwner(of: number) { $0.tellSettled($1, in: &$2) } }
+      for number in ownedPartitions {
+        asOwner(of: number) { owner, local, context in
+          owner.tellSettled(local, in: &context)
+          owner.probeTargets(&local, in: &context)
+        }
+      }
     }
     askUnreached()
     attendToOwners()

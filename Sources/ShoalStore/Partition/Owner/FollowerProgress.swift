@@ -19,8 +19,8 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
-  /// Whether the follower has reported writes that another replica may lack.
-  private(set) var hasUnsettledWrites = false
+  /// Whether the follower has reported writes that the owner may lack.
+  private(set) var hasOtherWrites = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
   private var isReset = false
@@ -80,10 +80,12 @@ struct FollowerProgress: FollowerEvidence {
   /// Whether a message is under way that will renew the follower's lease, during which it accepts no other owner.
   func isRenewing(at now: Duration) -> Bool { sent.last.map { $0.at + Self.lease > now } ?? false }
 
-  mutating func begin(with state: ReplicaStatus, missing: [EntryKey], isReset: Bool) {
+  /// Begins a session, in which the follower gets the entries that differ from the owner's replica.
+  mutating func begin(with state: ReplicaStatus, of replica: PartitionReplica) {
+    let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    hasUnsettledWrites = state.last > state.settled
+    hasOtherWrites = replica.mayLackWrites(of: state)
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false

@@ -32,7 +32,7 @@ extension PartitionOwner {
     updateComparison { asked = $0.witnessesToAsk(among: witnesses, in: &context) }
     for id in asked { context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, move: 0), to: id) }
     let away = place.away.filter { $0 != context.nodeID }
-    guard comparison.hasHeardEnough(for: place),
+    guard comparison.hasHeardEnough(for: place, living: context.node.peers),
       comparison.isComplete(
         complete: followers.filter(\.isComplete).map(\.id), returned: away.filter { context.node.peers.contains($0) },
         others: followers.filter { !$0.isComplete }.map(\.id) + away, witnesses: witnesses,

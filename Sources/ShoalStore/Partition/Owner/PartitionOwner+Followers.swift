@@ -43,8 +43,7 @@ extension PartitionOwner {
     case .serving: break
     }
     guard let place = place(of: sender) else { return }
-    let (missing, isReset) = local.replica.missing(at: state)
-    followers[place].begin(with: state, missing: missing, isReset: isReset)
+    followers[place].begin(with: state, of: local.replica)
     sendParts(local, in: &context)
   }
 
@@ -108,6 +107,14 @@ extension PartitionOwner {
     sendEmptyPatch(local, in: &context) { $0.isWhole && $0.toldSettled < settled }
   }
 
+  /// Sends an empty patch to each idle follower whose move has not ended. If that has begun another session, and its
+  /// report was lost, it ignores the patch and is asked again.
+  mutating func probeTargets(_ local: inout LocalReplica, in context: inout StoreContext) {
+    guard followers.contains(where: { !$0.isComplete }) else { return }
+    sendEmptyPatch(local, in: &context) { !$0.isComplete && $0.isWhole && !$0.isAwaited }
+    local.checkAgainSoon(in: &context)
+  }
+
   /// Sends the next patch with missing entries to each follower that has confirmed the one before, as far as
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
@@ -121,7 +128,7 @@ extension PartitionOwner {
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
-      guard mayUndo || !followers[place].hasUnsettledWrites else { continue }
+      guard mayUndo || !followers[place].hasOtherWrites else { continue }
       guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)

@@ -20,7 +20,7 @@ extension PartitionOwner {
   ) -> ReplicaReport.State? {
     guard context.hasQuorum else { return nil }
     let place = context.map.partitions[local.number]
-    if let comparison { return comparison.hasHeardEnough(for: place) ? nil : .waits }
+    if let comparison { return comparison.hasHeardEnough(for: place, living: context.node.peers) ? nil : .waits }
     majority.demand.advance(
       isInMap: place.majority != nil, idleTime: context.settings.majorityIdleTime, at: context.now)
     guard majority.demand == .ending || !place.allowsMajority(copies: context.map.copies) else { return nil }

@@ -56,8 +56,10 @@ struct ReplicaComparison {
   }
 
   /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
-  func hasHeardEnough(for partition: PlacementMap.Partition) -> Bool {
-    partition.hasAllWrites { states[$0] != nil }
+  ///
+  /// - Parameter living: the other living members. The writes that a dead member has reported cannot be fetched.
+  func hasHeardEnough(for partition: PlacementMap.Partition, living: [NodeID]) -> Bool {
+    partition.hasAllWrites { states[$0] != nil && living.contains($0) }
   }
 
   /// Whether enough members have reported to compare their disks.
