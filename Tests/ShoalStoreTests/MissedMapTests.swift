@@ -7,13 +7,23 @@ import Testing
 ///
 /// `SHOAL_STORE_SEEDS` chooses other random histories.
 @Suite struct MissedMapTests {
+  private let majorityWrite = StoreOperation.set([1], life: nil, traits: .isAnsweredByMajority, condition: .always)
+
+  /// Three members with replicas, of which member 0 serves.
+  private func settledTable() -> StoreTable {
+    var table = StoreTable(members: 3)
+    table.place([0, 1, 2])
+    table.run(for: .seconds(2))
+    return table
+  }
+
   @Test("every read, and every replica in the latest map, has all acknowledged writes, whichever maps were missed")
   func randomHistories() {
     let seeds = randomSeeds("SHOAL_STORE_SEEDS", count: 500)
     var acknowledged = 0
     for seed in seeds {
       var history = MissedMaps(seed: seed)
-      for _ in 0..<8 { history.takeStep() }
+      for _ in 0..<10 { history.takeStep() }
       acknowledged += history.acknowledgedKeys.count
       #expect(history.end() == [], "SHOAL_STORE_SEEDS=\(seed) make test ONLY=MissedMapTests")
     }
@@ -22,9 +32,7 @@ import Testing
 
   @Test("an owner that has missed the term of another acknowledges no write that was undone in that term")
   func missedTerm() {
-    var table = StoreTable(members: 3)
-    table.place([0, 1, 2])
-    table.run(for: .seconds(2))
+    var table = settledTable()
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
     let write = table.set(1, at: 0)
     table.run(for: .milliseconds(20))
@@ -40,9 +48,7 @@ import Testing
 
   @Test("a follower that has missed maps refuses the owner between two terms of its own owner")
   func formerOwnerReturns() {
-    var table = StoreTable(members: 3)
-    table.place([0, 1, 2])
-    table.run(for: .seconds(2))
+    var table = settledTable()
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [1, 2] }
     table.place([1, 0, 2], on: [0, 1])
     table.run(for: .milliseconds(20))
@@ -77,15 +83,88 @@ import Testing
     #expect(table.value(at: 2) == 1)
   }
 
-  @Test("a new owner does not go on by the report of a member that has died before its writes were fetched")
-  func deadWitness() {
-    var table = StoreTable(members: 3)
-    table.place([0, 1, 2])
-    let write = StoreOperation.set([1], life: nil, traits: .isAnsweredByMajority, condition: .always)
-    _ = table.call(write, on: "box/first", at: 0)
+  @Test("a new owner that has missed maps does not go on by the reports that it got before")
+  func oldReports() {
+    var table = settledTable()
+    _ = table.call(majorityWrite, on: "box/first", at: 0)
     table.run(for: .seconds(2))
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 2] }
-    let call = table.call(write, at: 0)
+    table.place([2, 0, 1], on: [1, 2])
+    table.run(for: .milliseconds(20))
+    table.place([0, 1, 2], on: [0, 1])
+    let write = table.call(majorityWrite, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.end(0)
+    table.place([2, 1], majority: [0, 1, 2])
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("a late map does not hand a follower back to a former owner that still serves")
+  func lateFollower() {
+    var table = settledTable()
+    table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
+    table.place([1, 0, 2], on: [1])
+    table.run(for: .milliseconds(20))
+    table.place([0, 1, 2], on: [])
+    let late = table.map
+    table.place([1, 2], on: [1])
+    let write = table.set(1, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.deliver(late, to: 2)
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
+    _ = table.set(9, on: "box/other", at: 0)
+    table.run(for: .seconds(2))
+    for member in [0, 1] { table.end(member) }
+    table.place([2], copies: 1)
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("an owner that never serves leaves a follower prepared for the writes by majority of the one before")
+  func passingOwner() {
+    var table = settledTable()
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
+    _ = table.call(.getByMajority, at: 0)
+    table.run(for: .milliseconds(20))
+    table.place([1, 0, 2], on: [1])
+    table.run(for: .milliseconds(20))
+    table.place([0, 1, 2], on: [0, 1])
+    table.loses = { _, _, _ in false }
+    table.run(for: .seconds(2))
+    let write = table.call(majorityWrite, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.end(0)
+    table.place([2, 1], majority: [0, 1, 2])
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("an owner that has got a partition back acknowledges nothing without the replicas that were added meanwhile")
+  func addedReplica() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1])
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in sender == 1 || receiver == 1 }
+    table.place([1, 0], on: [1])
+    table.place([0, 1], moves: [2], on: [0, 2])
+    #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 2, from: 0) } != nil)
+    table.place([0, 1, 2], on: [0, 2])
+    table.place([1, 0, 2], on: [0, 2])
+    table.loses = { _, _, _ in false }
+    let write = table.set(1, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } == nil)
+    table.deliver(table.map, to: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.end(1)
+    table.place([2, 0])
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("a new owner does not go on by the report of a member that has died before its writes were fetched")
+  func deadWitness() {
+    var table = settledTable()
+    _ = table.call(majorityWrite, on: "box/first", at: 0)
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 2] }
+    let call = table.call(majorityWrite, at: 0)
     #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
     table.place([2, 0, 1])
     table.run(for: .milliseconds(20))
@@ -98,9 +177,7 @@ import Testing
 
   @Test("a replica that was dropped is not complete again before its owner knows that")
   func lateDrop() {
-    var table = StoreTable(members: 3)
-    table.place([0, 1, 2])
-    table.run(for: .seconds(2))
+    var table = settledTable()
     table.place([0, 1], on: [1, 2])
     let drop = table.map
     table.place([0, 1], moves: [2], on: [1, 2])
@@ -154,7 +231,7 @@ import Testing
   func lostMove() {
     var table = StoreTable(members: 3)
     table.place([0, 1, 2])
-    let write = table.call(.set([1], life: nil, traits: .isAnsweredByMajority, condition: .always), at: 0)
+    let write = table.call(majorityWrite, at: 0)
     #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
     table.place([1, 0], majority: [0, 1, 2])

@@ -14,15 +14,16 @@ struct MissedMaps {
   private var random: PRNG
   /// In each step, one of this many links fails.
   private let linksPerFault: Int
-  /// For each member, in how many of four steps it gets a later map.
-  private let alertness: [Int]
   /// Large values make a catch-up take several parts.
   private let value: [UInt8]
+  private let hasRestarts: Bool
 
   /// The members with complete replicas in the latest map, the owner first.
   private var holders = firstHolders
   /// The member that the latest map gives a new replica.
   private var target: Int?
+  /// For each member, in how many of four steps it gets a later map at present.
+  private var alertness = members.map { _ in 4 }
   /// For each member, the maps after its present one, oldest first.
   private var unseen = [[PlacementMap]](repeating: [], count: members.count)
   private var writes: [(key: EntryKey, call: UInt64)] = []
@@ -33,8 +34,8 @@ struct MissedMaps {
   init(seed: UInt64) {
     var random = PRNG(seed: seed)
     linksPerFault = [2, 4, 20][random.below(3)]
-    alertness = Self.members.map { _ in 1 + random.below(4) }
     value = [UInt8](repeating: 1, count: random.below(3) == 0 ? 33_000 : 1)
+    hasRestarts = random.below(3) == 0
     table.usesMajorities = random.below(3) == 0
     self.random = random
     table.place(holders)
@@ -43,9 +44,10 @@ struct MissedMaps {
 
   var acknowledgedKeys: [EntryKey] { writes.filter { table.isDone($0.call) }.map(\.key) }
 
-  /// Breaks other links, may change the map, gives some members a later map, and begins reads and writes.
+  /// May break other links and change the map, gives some members a later map, and begins reads and writes.
   mutating func takeStep() {
-    breakLinks()
+    if random.below(2) == 0 { breakLinks() }
+    alertness[draw(from: Self.members)] = [0, 0, 2, 4, 4][random.below(5)]
     if random.below(4) > 0 {
       changeMap()
       place(on: [])
@@ -56,7 +58,10 @@ struct MissedMaps {
       table.deliver(unseen[member][count - 1], to: member)
       unseen[member].removeFirst(count)
     }
-    if let key = acknowledgedKeys.last { reads += Self.members.map { (key, table.call(.get, on: key, at: $0)) } }
+    if let key = acknowledgedKeys.last {
+      let read: StoreOperation = random.below(2) == 0 ? .get : .getByMajority
+      reads += Self.members.map { (key, table.call(read, on: key, at: $0)) }
+    }
     for _ in 0..<random.below(4) {
       let key = EntryKey("box/\(writes.count)")
       let write = StoreOperation.set(value, life: nil, traits: .isAnsweredByMajority, condition: .always)
@@ -78,11 +83,13 @@ struct MissedMaps {
   }
 
   /// Lets some links stall in one direction, or break, at once or after a few more messages. The others work again.
+  /// Half of the time, that hits all links of one member.
   private mutating func breakLinks() {
     var messagesLeft: [Set<Int>: Int] = [:]
     var stalled: Set<[Int]> = []
+    let isolated = random.below(2 * Self.members.count)
     for one in Self.members {
-      for other in 0..<one where random.below(linksPerFault) == 0 {
+      for other in 0..<one where random.below(linksPerFault) == 0 || isolated == one || isolated == other {
         switch random.below(4) {
         case 0: stalled.insert([one, other])
         case 1: stalled.insert([other, one])
@@ -98,10 +105,12 @@ struct MissedMaps {
     }
   }
 
-  /// Hands the partition over, drops a replica, or begins a new one.
+  /// Restarts a member, hands the partition over, drops a replica, or begins a new one.
   private mutating func changeMap() {
     let owner = holders[0]
-    if let target, unseen[target].isEmpty, table.isComplete(at: target, from: owner) {
+    if hasRestarts, random.below(3) == 0 {
+      restart(draw(from: Self.members.filter { holders.count > 2 || !holders.contains($0) }))
+    } else if let target, unseen[target].isEmpty, table.isComplete(at: target, from: owner) {
       holders.append(target)
       self.target = nil
     } else if holders.count > 2, random.below(3) == 0 {
@@ -112,6 +121,12 @@ struct MissedMaps {
       holders.swapAt(0, random.below(holders.count))
     }
     if holders[0] != owner { target = nil }
+  }
+
+  private mutating func restart(_ member: Int) {
+    table.restart(member)
+    holders.removeAll { $0 == member }
+    unseen[member] = []
   }
 
   // MARK: The verdict

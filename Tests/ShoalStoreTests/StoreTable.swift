@@ -111,16 +111,16 @@ struct StoreTable {
     _ holders: [Int], moves: [Int] = [], away: [Int] = [], partitions: Int? = nil, on side: Set<Int>? = nil,
     majority: [Int]? = nil, copies: Int? = nil
   ) {
-    let epoch = map.version.epoch + 1
+    let version = max(map.version, PlacementMap.Version(epoch: 1, coordinator: Self.coordinator)).next
     if let partitions { map = PlacementMap(count: partitions) }
-    map.version = PlacementMap.Version(epoch: epoch, coordinator: Self.coordinator)
+    map.version = version
     map.copies = copies ?? max(2, holders.count)
     map.disks = Dictionary(
       uniqueKeysWithValues: members.indices.filter { !earlierReleases.contains($0) }.map { (id($0), 1) })
     for number in map.partitions.indices {
       map.partitions[number] = PlacementMap.Partition(
         holders: holders.map(id),
-        moves: moves.map { PlacementMap.Move(target: id($0), source: holders.first.map(id), id: epoch) },
+        moves: moves.map { PlacementMap.Move(target: id($0), source: holders.first.map(id), id: version.revision) },
         away: away.map(id))
       let set = majority ?? holders
       if hasQuorum, set.count > 2 {
@@ -128,19 +128,22 @@ struct StoreTable {
       }
     }
     for number in members.indices where members[number].isRunning && side?.contains(number) ?? true {
-      let voters = members.indices.filter { !presumedDead.contains($0) }
-      let living = voters.filter { members[$0].isRunning }.map(id)
-      members[number].node.peers = living.filter { $0 != id(number) }
-      members[number].node.seats =
-        hasQuorum
-        ? SeatHolders(living: living, majority: voters.count / 2 + 1, names: voters.map(UInt64.init)) : nil
       deliver(map, to: number)
     }
   }
 
   /// Gives a member a map, which need not be the latest.
   mutating func deliver(_ map: PlacementMap, to number: Int) {
+    showLivingMembers(to: number)
     members[number].act { $0.use(map, former: [], isLeaving: false, in: &$1) }
+  }
+
+  private mutating func showLivingMembers(to number: Int) {
+    let voters = members.indices.filter { !presumedDead.contains($0) }
+    let living = voters.filter { members[$0].isRunning }.map(id)
+    members[number].node.peers = living.filter { $0 != id(number) }
+    members[number].node.seats =
+      hasQuorum ? SeatHolders(living: living, majority: voters.count / 2 + 1, names: voters.map(UInt64.init)) : nil
   }
 
   /// Lets members with copies get only the first part of what they lack. The owner sends parts of 64 KiB, and waits for
@@ -167,7 +170,11 @@ struct StoreTable {
   mutating func end(_ number: Int) { members[number].isRunning = false }
 
   /// Starts the next process of a member. It has the disk of the one before.
-  mutating func restart(_ number: Int) { members[number] = start(number, process: members[number].node.nodeID.low + 1) }
+  mutating func restart(_ number: Int) {
+    stalled.removeAll { $0.sender == number || $0.receiver == number }
+    members[number] = start(number, process: members[number].node.nodeID.low + 1)
+    showLivingMembers(to: number)
+  }
 
   /// Begins a call; `outcome` tells what becomes of it.
   mutating func call(
@@ -295,7 +302,7 @@ struct StoreTable {
     // Values are long, and come before the added fields. To try all lengths would take too long.
     let addedBytes =
       switch message {
-      case .state: bytes.count - 1
+      case .state, .open: bytes.count - 1
       case .patch: 20
       default: 2
       }

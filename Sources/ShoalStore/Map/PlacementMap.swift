@@ -23,7 +23,7 @@ public struct PlacementMap: Sendable, Hashable {
       self.init(epoch: epoch, coordinator: UInt32(truncatingIfNeeded: coordinator.high >> 32), revision: 0)
     }
 
-    var next: Version { Version(epoch: epoch, coordinator: coordinator, revision: revision + 1) }
+    package var next: Version { Version(epoch: epoch, coordinator: coordinator, revision: revision + 1) }
 
     package func isSameTerm(as other: Version) -> Bool { epoch == other.epoch && coordinator == other.coordinator }
 

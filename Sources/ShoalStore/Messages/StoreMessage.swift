@@ -17,11 +17,17 @@ package import ShoalCore
 /// member ◀─ permit ── coordinator  with a quorum: the member may answer as an owner for some more seconds
 /// ```
 package enum StoreMessage {
+  /// What an owner tells a follower about its present partition map.
+  package struct OwnersMap {
+    let version: PlacementMap.Version
+    /// The ID of the move that makes the follower's replica; 0 for none.
+    let move: UInt64
+  }
+
   case call(StoreCall)
   case answer(number: UInt64, StoreOutcome, StoreVerdict)
-  /// `move` is the ID of the move that makes the receiver's replica, in the sender's map. It is 0 for none, and nil from
-  /// members before release 0.7.
-  case open(partition: Int, ownerEpoch: PlacementMap.Version, move: UInt64?)
+  /// `map` is nil from members before release 0.7.
+  case open(partition: Int, ownerEpoch: PlacementMap.Version, map: OwnersMap?)
   case state(ReplicaStatus)
   case patch(ReplicationBatch)
   /// The sender has applied patches (changed entries) up to a number. `isPrepared` tells that it would ask the other
@@ -61,11 +67,14 @@ package enum StoreMessage {
       bytes.writeVarint(number)
       Self.write(outcome, to: &bytes)
       if let sending = verdict.sending { bytes.writeVarint(sending) }
-    case .open(let partition, let ownerEpoch, let move):
+    case .open(let partition, let ownerEpoch, let map):
       bytes.write(Kind.open.rawValue)
       bytes.writeVarint(UInt64(partition))
       ownerEpoch.write(to: &bytes)
-      if let move { bytes.writeVarint(move) }
+      if let map {
+        map.version.write(to: &bytes)
+        bytes.writeVarint(map.move)
+      }
     case .state(let state):
       bytes.write(Kind.state.rawValue)
       state.write(to: &bytes)
@@ -112,8 +121,10 @@ package enum StoreMessage {
     case .open:
       let partition = try readPartition(&reader)
       let ownerEpoch = try PlacementMap.Version(from: &reader)
-      self = .open(
-        partition: partition, ownerEpoch: ownerEpoch, move: reader.remaining > 0 ? try reader.readVarint() : nil)
+      let map =
+        reader.remaining > 0
+        ? OwnersMap(version: try PlacementMap.Version(from: &reader), move: try reader.readVarint()) : nil
+      self = .open(partition: partition, ownerEpoch: ownerEpoch, map: map)
     case .state: self = .state(try ReplicaStatus(from: &reader))
     case .patch: self = .patch(try ReplicationBatch(from: &reader))
     case .have:

@@ -8,7 +8,11 @@ struct FollowerState {
   static let promise = FollowerProgress.lease * 11 / 10
 
   /// The owner of the partition, according to the latest map that this member knows.
-  private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)?
+  private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)? {
+    didSet { if let oldValue, oldValue.id != knownOwner?.id { formerOwnersMap = oldValue.version } }
+  }
+  /// The latest map that is known here to name another owner than `knownOwner`.
+  private var formerOwnersMap: PlacementMap.Version?
   /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
   private(set) var knownOwnerEpoch: PlacementMap.Version?
   /// The ID of the move that makes this replica, in the owner's map; 0 for none, and nil if the owner does not tell it.
@@ -47,8 +51,12 @@ struct FollowerState {
   }
 
   /// Whether a member that acts as the owner is the latest owner known here.
-  func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version) -> Bool {
-    knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true
+  ///
+  /// - Parameter map: the version of that member's map, if it has told it. An owner that has got the partition back must
+  ///   know that, because the owner in between may have added replicas.
+  func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version, map: PlacementMap.Version?) -> Bool {
+    if let map, let formerOwnersMap, map < formerOwnersMap { return false }
+    return knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true
   }
 
   mutating func noteOpen(ownerEpoch: PlacementMap.Version, move: UInt64?) {

@@ -74,7 +74,7 @@ struct LocalPartition {
     let nodeID = context.nodeID
     if place.owner == nodeID {
       local.surplus = nil
-      if owner == nil { becomeOwner(in: &context) }
+      if local.following.lead(as: nodeID, since: context.map.version), owner == nil { becomeOwner(in: &context) }
       owner?.use(place, &local, in: &context)
       return
     }
@@ -99,21 +99,26 @@ struct LocalPartition {
     if isNamed || isKept { local.surplus = nil } else { local.retire(in: &context) }
   }
 
+  /// Stops being an owner that has not begun its term, because this member may have missed maps. Another owner may have
+  /// served by those, so the reports are outdated, and the term needs a later epoch than that owner's maps.
+  mutating func endTakeover(in context: inout StoreContext) {
+    if owner?.hasBegunTerm == false { resign(in: &context) }
+  }
+
   /// Follows a member that says that it is the owner, and reports to it which writes this member has.
-  mutating func open(by sender: NodeID, ownerEpoch: PlacementMap.Version, move: UInt64?, in context: inout StoreContext)
-  {
+  mutating func open(
+    by sender: NodeID, ownerEpoch: PlacementMap.Version, map: StoreMessage.OwnersMap?, in context: inout StoreContext
+  ) {
     // If this member has skipped the sender's map, only a later map shows that the sender is no longer the owner.
     let isOutdated = ownerEpoch < context.map.version && context.map.partitions[local.number].owner != sender
-    guard !isOutdated, local.following.believes(sender, ownerEpoch: ownerEpoch) else { return }
+    guard !isOutdated, local.following.believes(sender, ownerEpoch: ownerEpoch, map: map?.version) else { return }
     follow(sender, since: ownerEpoch, in: &context)
-    local.following.noteOpen(ownerEpoch: ownerEpoch, move: move)
+    local.following.noteOpen(ownerEpoch: ownerEpoch, move: map?.move)
     local.tellState(in: &context)
   }
 
-  /// Makes this member the owner, unless it knows of an owner from a later map.
   private mutating func becomeOwner(in context: inout StoreContext) {
     let version = context.map.version
-    guard local.following.lead(as: context.nodeID, since: version) else { return }
     owner = PartitionOwner(since: version, comparison: beginComparison(in: &context))
     local.records.noteOrigin(isRestored: false)
     local.replica.endNaming()

@@ -239,11 +239,6 @@ struct PartitionReplica {
     return (Set(state.changed + keys(after: state.settled)).sorted(), false)
   }
 
-  /// Whether another replica may have writes that this one lacks: unsettled ones, or settled ones beyond this history.
-  func mayLackWrites(of state: ReplicaStatus) -> Bool {
-    state.last > state.settled || state.settled > 0 && !lineage.contains(state.settled, of: state.lineage)
-  }
-
   /// Keys of entries whose time is over, including those that stay and only notify the application.
   func endedKeys(at now: Duration) -> [EntryKey] {
     entries.filter { $1.value != nil && $1.end.map { $0 <= now } ?? false }.keys.sorted()

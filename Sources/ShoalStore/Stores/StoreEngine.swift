@@ -200,10 +200,12 @@ package struct StoreEngine {
       keepIdentity()
     }
     let formerMap = context.map
+    let mayHaveMissedMaps = next.version > formerMap.version.next
     context.use(next)
     for (number, place) in next.partitions.enumerated() {
       let before = isOfThisCluster ? formerMap.partitions[number] : nil
       at(number) {
+        if mayHaveMissedMaps { $0.endTakeover(in: &$1) }
         $0.use(place, after: before, former: former, isLeaving: isLeaving, in: &$1)
       }
     }
@@ -255,8 +257,8 @@ package struct StoreEngine {
       caller.answered(number, by: sender, outcome, verdict, at: context.now)
       if caller.hasEndedMerges { merge() }
       noteCalls()
-    case .open(let partition, let ownerEpoch, let move):
-      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, move: move, in: &$1) }
+    case .open(let partition, let ownerEpoch, let map):
+      at(known: partition) { $0.open(by: sender, ownerEpoch: ownerEpoch, map: map, in: &$1) }
     case .state(let state): asOwner(of: state.partition) { $0.begin(with: state, of: sender, &$1, in: &$2) }
     case .patch(let patch): at(known: patch.partition) { $0.local.apply(patch, from: sender, in: &$1) }
     case .have(let partition, let session, let number, let isPrepared):

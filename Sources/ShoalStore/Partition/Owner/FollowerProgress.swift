@@ -19,8 +19,8 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
-  /// Whether the follower has reported writes that the owner may lack.
-  private(set) var hasOtherWrites = false
+  /// Whether the follower has reported a replica that another owner has written.
+  private(set) var hasFormerReplica = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
   private var isReset = false
@@ -85,7 +85,7 @@ struct FollowerProgress: FollowerEvidence {
     let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    hasOtherWrites = replica.mayLackWrites(of: state)
+    hasFormerReplica = max(state.last, state.settled) > 0 && state.history?.ownerEpoch != replica.lineage.ownerEpoch
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false

@@ -30,7 +30,7 @@ extension PartitionOwner {
       former.filter { !known.contains($0) } + others.prefix(comparison.isOfDisks ? Self.witnessLimit : 0)
     var asked: [NodeID] = []
     updateComparison { asked = $0.witnessesToAsk(among: witnesses, in: &context) }
-    for id in asked { context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, move: 0), to: id) }
+    for id in asked { open(id, move: 0, local, in: &context) }
     let away = place.away.filter { $0 != context.nodeID }
     guard comparison.hasHeardEnough(for: place, living: context.node.peers),
       comparison.isComplete(
@@ -51,6 +51,8 @@ extension PartitionOwner {
     from source: NodeID, after comparison: ReplicaComparison, _ local: inout LocalReplica,
     in context: inout StoreContext
   ) {
+    // An earlier source may have begun to send all of its entries.
+    local.replica.endNaming()
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place
     if !local.records.hasGaps { local.replica.beginReach(at: place.version) }

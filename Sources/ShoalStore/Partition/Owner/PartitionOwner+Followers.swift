@@ -11,7 +11,7 @@ extension PartitionOwner {
   /// Asks followers which writes they have, if they have not reported that yet, have ignored a patch, or have a new move.
   mutating func openFollowers(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let now = context.now
-    // While the owner waits for other replicas in memory, a report stays valid. It may have several megabytes.
+    // While the owner waits for other replicas in memory, it keeps their reports. Each may have several megabytes.
     let known = comparison.map { $0.isOfDisks ? [:] : $0.states } ?? [:]
     for place in followers.indices where known[followers[place].id] == nil || followers[place].hasNewMove {
       let id = followers[place].id
@@ -24,8 +24,14 @@ extension PartitionOwner {
         guard now >= asked + Self.openInterval, context.checkHandled(id, allSentBy: asked) else { continue }
       }
       followers[place].ask(at: now)
-      context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, move: followers[place].move), to: id)
+      open(id, move: followers[place].move, local, in: &context)
     }
+  }
+
+  /// Asks a member to follow this owner, and to report which writes it has.
+  func open(_ member: NodeID, move: UInt64, _ local: borrowing LocalReplica, in context: inout StoreContext) {
+    let map = StoreMessage.OwnersMap(version: context.map.version, move: move)
+    context.send(.open(partition: local.number, ownerEpoch: ownerEpoch, map: map), to: member)
   }
 
   /// Handles a member's report on which writes it has, and begins to send the missing ones.
@@ -107,8 +113,8 @@ extension PartitionOwner {
     sendEmptyPatch(local, in: &context) { $0.isWhole && $0.toldSettled < settled }
   }
 
-  /// Sends an empty patch to each idle follower whose move has not ended. If that has begun another session, and its
-  /// report was lost, it ignores the patch and is asked again.
+  /// Sends an empty patch to each idle follower whose move has not ended. A target whose report was lost is in another
+  /// session: it ignores the patch, so the owner asks it again.
   mutating func probeTargets(_ local: inout LocalReplica, in context: inout StoreContext) {
     guard followers.contains(where: { !$0.isComplete }) else { return }
     sendEmptyPatch(local, in: &context) { !$0.isComplete && $0.isWhole && !$0.isAwaited }
@@ -119,16 +125,16 @@ extension PartitionOwner {
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
-    // Parts undo the writes that this member lacks. A former owner that has not reported may miss this term, get the
-    // partition back, and acknowledge those writes by the confirmations that it had before.
-    let mayUndo =
+    // Until all complete replicas have reported, another member may be the owner: this member may have got its map late,
+    // or a former owner may miss that map and get the partition back. That owner relies on the replicas as they are.
+    let mayChangeReplicas =
       if case .catchingUp = phase { followers.allSatisfy { !$0.isComplete || $0.session != nil } } else { true }
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
     let mayAddReplica = !local.mayFormerOwnerRead(in: context)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
-      guard mayUndo || !followers[place].hasOtherWrites else { continue }
+      guard mayChangeReplicas || !followers[place].hasFormerReplica else { continue }
       guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)

@@ -23,9 +23,9 @@ struct PartitionOwner {
   enum Phase {
     /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
     case comparing(ReplicaComparison)
-    /// The owner has every acknowledged write, unless a cluster without a quorum has split. It sends the followers what
-    /// they lack, but undoes no write before all complete replicas have reported. It waits until the lease of a former
-    /// owner has ended.
+    /// Once all complete replicas have reported, the owner has every acknowledged write, unless a cluster without a quorum
+    /// has split. It then sends the followers what they lack; before, it only fills empty replicas. It waits until the
+    /// lease of a former owner has ended.
     case catchingUp
     /// The owner waits until all complete replicas have stored the first version of its term, which belongs to no write.
     case beginningTerm(firstVersion: UInt64)
@@ -65,6 +65,12 @@ struct PartitionOwner {
   }
 
   var comparison: ReplicaComparison? { if case .comparing(let comparison) = phase { comparison } else { nil } }
+  var hasBegunTerm: Bool {
+    switch phase {
+    case .comparing, .catchingUp: false
+    case .beginningTerm, .serving: true
+    }
+  }
   var isServing: Bool { if case .serving = phase { true } else { false } }
 
   /// Takes the followers from a new partition map.

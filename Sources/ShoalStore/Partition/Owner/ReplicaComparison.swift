@@ -56,6 +56,7 @@ struct ReplicaComparison {
   }
 
   /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
+  /// Complete replicas count at once, since `isComplete` waits for them.
   ///
   /// - Parameter living: the other living members. The writes that a dead member has reported cannot be fetched.
   func hasHeardEnough(for partition: PlacementMap.Partition, living: [NodeID]) -> Bool {
