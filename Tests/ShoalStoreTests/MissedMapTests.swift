@@ -158,6 +158,49 @@ import Testing
     #expect(table.value(at: 2) == 1)
   }
 
+  @Test("a new owner finds the writes of the others although it has missed many maps while it waited for them")
+  func longWait() {
+    var table = settledTable()
+    _ = table.call(majorityWrite, on: "box/first", at: 0)
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in sender == 2 || receiver == 2 }
+    let write = table.call(majorityWrite, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.end(0)
+    for count in 0..<40 { table.place([2, 1], on: count % 2 == 0 ? [] : nil, majority: [0, 1, 2]) }
+    table.loses = { _, _, _ in false }
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("a late page of an abandoned fetch does not end the next one")
+  func latePage() {
+    var table = settledTable()
+    let keys = (0..<10).map { EntryKey("box/\($0)") }
+    let large = StoreOperation.set(
+      [UInt8](repeating: 1, count: 60_000), life: nil, traits: .isAnsweredByMajority, condition: .always)
+    for key in keys { _ = table.call(large, on: key, at: 0) }
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in sender == 2 || receiver == 2 }
+    let write = table.call(majorityWrite, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.end(0)
+    var pages: [StoreMessage] = []
+    table.loses = { message, _, _ in
+      guard case .answer(_, .listed, _) = message else { return false }
+      pages.append(message)
+      return true
+    }
+    table.place([2, 1], majority: [0, 1, 2])
+    table.run(for: .milliseconds(10))
+    table.place([1, 2], on: [2], majority: [0, 1, 2])
+    table.place([2, 1], majority: [0, 1, 2])
+    table.run(for: .milliseconds(10))
+    #expect(pages.count == 2)
+    for page in pages.reversed() { table.deliver(page, from: 1, to: 2) }
+    table.loses = { _, _, _ in false }
+    #expect(keys.filter { table.value($0, at: 2) != 1 } == [])
+  }
+
   @Test("a new owner does not go on by the report of a member that has died before its writes were fetched")
   func deadWitness() {
     var table = settledTable()
@@ -217,13 +260,17 @@ import Testing
     #expect(table.run(for: .seconds(5)) { $0.isComplete(at: 2, from: 0) } != nil)
   }
 
-  @Test("a new owner can replace a replica that it cannot reach")
-  func unreachableReplica() {
+  @Test("a new owner can replace a replica that it cannot reach", arguments: [false, true])
+  func unreachableReplica(isTargetLate: Bool) {
     var table = StoreTable(members: 4)
     table.place([0, 1, 2])
-    #expect(table.value(at: 0) == 0)
+    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
+    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
+    table.run(for: .seconds(2))
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
-    table.place([1, 0, 2], moves: [3])
+    table.place([1, 0, 2], moves: [3], on: isTargetLate ? [0, 1, 2] : nil)
+    table.run(for: .milliseconds(4))
+    table.deliver(table.map, to: 3)
     #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 3, from: 1) } != nil)
   }
 

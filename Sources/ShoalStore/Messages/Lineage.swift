@@ -41,6 +41,8 @@ package struct Lineage: Sendable, Hashable {
     self.ownerEpoch = ownerEpoch
   }
 
+  mutating func renameTerm(to ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }
+
   /// The term of the owner that has assigned a version to a change.
   func ownerEpoch(of version: UInt64) -> PlacementMap.Version {
     past.first { version <= $0.last }?.ownerEpoch ?? ownerEpoch

@@ -9,10 +9,10 @@ struct FollowerState {
 
   /// The owner of the partition, according to the latest map that this member knows.
   private(set) var knownOwner: (version: PlacementMap.Version, id: NodeID)? {
-    didSet { if let oldValue, oldValue.id != knownOwner?.id { formerOwnersMap = oldValue.version } }
+    didSet { if let oldValue, oldValue.id != knownOwner?.id { formerOwnerVersion = oldValue.version } }
   }
-  /// The latest map that is known here to name another owner than `knownOwner`.
-  private var formerOwnersMap: PlacementMap.Version?
+  /// Version of the latest map that is known here to name another owner than `knownOwner`.
+  private var formerOwnerVersion: PlacementMap.Version?
   /// Version of the partition map by which the present owner got the partition, as that owner has reported it.
   private(set) var knownOwnerEpoch: PlacementMap.Version?
   /// The ID of the move that makes this replica, in the owner's map; 0 for none, and nil if the owner does not tell it.
@@ -52,10 +52,10 @@ struct FollowerState {
 
   /// Whether a member that acts as the owner is the latest owner known here.
   ///
-  /// - Parameter map: the version of that member's map, if it has told it. An owner that has got the partition back must
+  /// - Parameter mapVersion: the version of that member's map, if it has told it. An owner that has got the partition back must
   ///   know that, because the owner in between may have added replicas.
-  func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version, map: PlacementMap.Version?) -> Bool {
-    if let map, let formerOwnersMap, map < formerOwnersMap { return false }
+  func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version, mapVersion: PlacementMap.Version?) -> Bool {
+    if let mapVersion, let formerOwnerVersion, mapVersion < formerOwnerVersion { return false }
     return knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true
   }
 

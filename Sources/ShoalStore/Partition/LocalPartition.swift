@@ -65,16 +65,20 @@ struct LocalPartition {
   /// - Parameters:
   ///   - place: the partition in the new map.
   ///   - before: the partition in the map before; nil when that was another cluster's.
+  ///   - mayHaveMissedMaps: whether there may have been other maps between these two.
   ///   - former: processes of this member before it was restarted.
   ///   - isLeaving: whether this member has said that it leaves.
   mutating func use(
-    _ place: PlacementMap.Partition, after before: PlacementMap.Partition?, former: Set<NodeID>, isLeaving: Bool,
+    _ place: PlacementMap.Partition, after before: PlacementMap.Partition?, mayHaveMissedMaps: Bool,
+    former: Set<NodeID>, isLeaving: Bool,
     in context: inout StoreContext
   ) {
     let nodeID = context.nodeID
     if place.owner == nodeID {
       local.surplus = nil
-      if local.following.lead(as: nodeID, since: context.map.version), owner == nil { becomeOwner(in: &context) }
+      let isLatestOwner = local.following.lead(as: nodeID, since: context.map.version)
+      if mayHaveMissedMaps { owner?.askAnew(&local, in: &context) }
+      if isLatestOwner, owner == nil { becomeOwner(in: &context) }
       owner?.use(place, &local, in: &context)
       return
     }
@@ -99,24 +103,21 @@ struct LocalPartition {
     if isNamed || isKept { local.surplus = nil } else { local.retire(in: &context) }
   }
 
-  /// Stops being an owner that has not begun its term, because this member may have missed maps. Another owner may have
-  /// served by those, so the reports are outdated, and the term needs a later epoch than that owner's maps.
-  mutating func endTakeover(in context: inout StoreContext) {
-    if owner?.hasBegunTerm == false { resign(in: &context) }
-  }
-
   /// Follows a member that says that it is the owner, and reports to it which writes this member has.
   mutating func open(
     by sender: NodeID, ownerEpoch: PlacementMap.Version, map: StoreMessage.OwnersMap?, in context: inout StoreContext
   ) {
     // If this member has skipped the sender's map, only a later map shows that the sender is no longer the owner.
     let isOutdated = ownerEpoch < context.map.version && context.map.partitions[local.number].owner != sender
-    guard !isOutdated, local.following.believes(sender, ownerEpoch: ownerEpoch, map: map?.version) else { return }
+    guard !isOutdated, local.following.believes(sender, ownerEpoch: ownerEpoch, mapVersion: map?.version) else {
+      return
+    }
     follow(sender, since: ownerEpoch, in: &context)
     local.following.noteOpen(ownerEpoch: ownerEpoch, move: map?.move)
     local.tellState(in: &context)
   }
 
+  /// Makes this member the owner, as of its present map.
   private mutating func becomeOwner(in context: inout StoreContext) {
     let version = context.map.version
     owner = PartitionOwner(since: version, comparison: beginComparison(in: &context))

@@ -220,6 +220,9 @@ struct PartitionReplica {
     lineage.begin(ownerEpoch, after: complete ?? end)
   }
 
+  /// Gives another epoch to the present term, in which no version has been assigned yet.
+  mutating func renameTerm(to ownerEpoch: PlacementMap.Version) { lineage.renameTerm(to: ownerEpoch) }
+
   mutating func follow(_ lineage: Lineage) { self.lineage = lineage }
 
   /// Forgets a removed entry, which was remembered so that absent members learn of the removal.

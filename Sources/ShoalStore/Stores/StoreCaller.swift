@@ -167,6 +167,16 @@ struct StoreCaller {
     endedMerges = []
   }
 
+  /// Drops the calls that fetch entries of a partition, so that no late page passes for a part of the next fetch.
+  mutating func dropFetches(of partition: Int) {
+    for number in calls.numbers {
+      guard let call = calls[number], call.token == nil, call.member != nil, call.partition == partition else {
+        continue
+      }
+      calls[number] = nil
+    }
+  }
+
   /// Takes the calls to merge or fetch entries that have ended.
   mutating func takeEndedMerges() -> [(call: OutgoingStoreCall, outcome: StoreOutcome)] {
     defer { endedMerges = [] }

@@ -122,6 +122,7 @@ package struct StoreEngine {
       begin(.compare(history), on: ticket, partition: number, timeout: Self.mergeTimeout, token: nil)
     }
     if let fetch = requests.fetch {
+      caller.dropFetches(of: fetch.partition)
       begin(
         .list(after: fetch.position, waits: false), on: "", partition: fetch.partition, at: fetch.source,
         timeout: ReplicaComparison.fetchTime, token: nil)
@@ -200,13 +201,14 @@ package struct StoreEngine {
       keepIdentity()
     }
     let formerMap = context.map
+    // The first map of a new coordinator does not tell which one came before it.
     let mayHaveMissedMaps = next.version > formerMap.version.next
     context.use(next)
     for (number, place) in next.partitions.enumerated() {
       let before = isOfThisCluster ? formerMap.partitions[number] : nil
       at(number) {
-        if mayHaveMissedMaps { $0.endTakeover(in: &$1) }
-        $0.use(place, after: before, former: former, isLeaving: isLeaving, in: &$1)
+        $0.use(
+          place, after: before, mayHaveMissedMaps: mayHaveMissedMaps, former: former, isLeaving: isLeaving, in: &$1)
       }
     }
     report()

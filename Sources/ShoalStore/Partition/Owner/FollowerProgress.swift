@@ -19,8 +19,8 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
-  /// Whether the follower has reported a replica that another owner has written.
-  private(set) var hasFormerReplica = false
+  /// Whether the follower has reported an empty replica in this owner's epoch.
+  private(set) var wasEmpty = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
   private var isReset = false
@@ -85,7 +85,7 @@ struct FollowerProgress: FollowerEvidence {
     let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    hasFormerReplica = max(state.last, state.settled) > 0 && state.history?.ownerEpoch != replica.lineage.ownerEpoch
+    wasEmpty = wasEmpty || max(state.last, state.settled) == 0
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false
@@ -107,6 +107,12 @@ struct FollowerProgress: FollowerEvidence {
     session = nil
     askedAt = nil
     announcedMove = 0
+  }
+
+  /// Ends the follower's session, since another owner may have written to its replica.
+  mutating func forgetReports() {
+    interrupt()
+    wasEmpty = false
   }
 
   /// Makes the next message with entries that the follower lacks; nil while the message before is unconfirmed, and when

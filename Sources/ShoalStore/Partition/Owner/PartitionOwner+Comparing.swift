@@ -51,7 +51,7 @@ extension PartitionOwner {
     from source: NodeID, after comparison: ReplicaComparison, _ local: inout LocalReplica,
     in context: inout StoreContext
   ) {
-    // An earlier source may have begun to send all of its entries.
+    // An earlier source may have begun to send all of its entries. Those that it has not sent must not be removed.
     local.replica.endNaming()
     // If this process ends before it has all entries, the next process must know that some are missing.
     let place = comparison.place

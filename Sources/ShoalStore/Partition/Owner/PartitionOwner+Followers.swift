@@ -125,16 +125,14 @@ extension PartitionOwner {
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
-    // Until all complete replicas have reported, another member may be the owner: this member may have got its map late,
-    // or a former owner may miss that map and get the partition back. That owner relies on the replicas as they are.
-    let mayChangeReplicas =
-      if case .catchingUp = phase { followers.allSatisfy { !$0.isComplete || $0.session != nil } } else { true }
+    // A rival relies on the replicas as they are, so only empty ones get entries meanwhile.
+    let mayChangeReplicas = isUnrivalled
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
     let mayAddReplica = !local.mayFormerOwnerRead(in: context)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
-      guard mayChangeReplicas || !followers[place].hasFormerReplica else { continue }
+      guard mayChangeReplicas || followers[place].wasEmpty else { continue }
       guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)

@@ -41,8 +41,8 @@ struct PartitionOwner {
     var need: AnswerRule.Need
   }
 
-  /// Version of the map that made this member the owner of the partition.
-  let ownerEpoch: PlacementMap.Version
+  /// Version of the map that made this member the owner of the partition, or by which it has asked the replicas anew.
+  private(set) var ownerEpoch: PlacementMap.Version
   private(set) var phase: Phase
   /// Whether the partition lacks the second complete replica that a quorum demands. In any phase, a frozen owner refuses
   /// the writes of callers, and does not begin to serve. It still expires and merges entries, but settles no write.
@@ -65,13 +65,28 @@ struct PartitionOwner {
   }
 
   var comparison: ReplicaComparison? { if case .comparing(let comparison) = phase { comparison } else { nil } }
-  var hasBegunTerm: Bool {
+  var isServing: Bool { if case .serving = phase { true } else { false } }
+
+  /// Whether all complete replicas have reported to this owner. Until then, another member may be serving: this member
+  /// may have got its map late, or a former owner may have missed that map and got the partition back.
+  var isUnrivalled: Bool {
     switch phase {
-    case .comparing, .catchingUp: false
+    case .comparing(let comparison): comparison.source != nil
+    case .catchingUp: followers.allSatisfy { !$0.isComplete || $0.session != nil }
     case .beginningTerm, .serving: true
     }
   }
-  var isServing: Bool { if case .serving = phase { true } else { false } }
+
+  /// Asks all replicas for new reports under the epoch of the present map, after this member may have missed maps. A rival
+  /// may have served by those. The new epoch makes followers refuse that rival, and voids the reports that are under way.
+  mutating func askAnew(_ local: inout LocalReplica, in context: inout StoreContext) {
+    guard !isUnrivalled else { return }
+    ownerEpoch = context.map.version
+    local.replica.renameTerm(to: ownerEpoch)
+    local.keepState(in: &context)
+    updateComparison { $0.forgetReports() }
+    for place in followers.indices { followers[place].forgetReports() }
+  }
 
   /// Takes the followers from a new partition map.
   mutating func use(_ place: PlacementMap.Partition, _ local: inout LocalReplica, in context: inout StoreContext) {

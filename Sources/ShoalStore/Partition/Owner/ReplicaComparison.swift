@@ -55,6 +55,8 @@ struct ReplicaComparison {
     states[member] = state
   }
 
+  mutating func forgetReports() { (states, asked) = ([:], [:]) }
+
   /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
   /// Complete replicas count at once, since `isComplete` waits for them.
   ///
