@@ -77,7 +77,7 @@ struct LocalPartition {
     if place.owner == nodeID {
       local.surplus = nil
       let isLatestOwner = local.following.lead(as: nodeID, since: context.map.version)
-      if mayHaveMissedMaps { owner?.askAnew(&local, in: &context) }
+      if mayHaveMissedMaps { owner?.restartUnderNewEpoch(&local, in: &context) }
       if isLatestOwner, owner == nil { becomeOwner(in: &context) }
       owner?.use(place, &local, in: &context)
       return

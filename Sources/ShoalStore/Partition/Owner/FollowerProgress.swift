@@ -20,7 +20,7 @@ struct FollowerProgress: FollowerEvidence {
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
   /// Whether the follower has reported an empty replica in this owner's epoch.
-  private(set) var wasEmpty = false
+  private(set) var wasNew = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
   private var isReset = false
@@ -85,7 +85,7 @@ struct FollowerProgress: FollowerEvidence {
     let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    wasEmpty = wasEmpty || max(state.last, state.settled) == 0
+    wasNew = wasNew || max(state.last, state.settled) == 0
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false
@@ -112,7 +112,7 @@ struct FollowerProgress: FollowerEvidence {
   /// Ends the follower's session, since another owner may have written to its replica.
   mutating func forgetReports() {
     interrupt()
-    wasEmpty = false
+    wasNew = false
   }
 
   /// Makes the next message with entries that the follower lacks; nil while the message before is unconfirmed, and when

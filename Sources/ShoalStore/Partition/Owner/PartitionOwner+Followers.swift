@@ -126,13 +126,13 @@ extension PartitionOwner {
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
     // A rival relies on the replicas as they are, so only empty ones get entries meanwhile.
-    let mayChangeReplicas = isUnrivalled
+    let mayChangeReplicas = haveAllReplicasReported
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
     let mayAddReplica = !local.mayFormerOwnerRead(in: context)
     for place in followers.indices where !followers[place].awaitsPart {
       let (id, isComplete) = (followers[place].id, followers[place].isComplete)
       context.parts.end(partition, at: id)
-      guard mayChangeReplicas || followers[place].wasEmpty else { continue }
+      guard mayChangeReplicas || followers[place].wasNew else { continue }
       guard !followers[place].isWhole, isComplete || mayAddReplica,
         !followers[place].lacksEntries || context.makeRoomForPart(to: id, isComplete: isComplete),
         let patch = followers[place].nextPart(of: partition, local.replica, at: context.now)

@@ -69,7 +69,7 @@ struct PartitionOwner {
 
   /// Whether all complete replicas have reported to this owner. Until then, another member may be serving: this member
   /// may have got its map late, or a former owner may have missed that map and got the partition back.
-  var isUnrivalled: Bool {
+  var haveAllReplicasReported: Bool {
     switch phase {
     case .comparing(let comparison): comparison.source != nil
     case .catchingUp: followers.allSatisfy { !$0.isComplete || $0.session != nil }
@@ -79,8 +79,8 @@ struct PartitionOwner {
 
   /// Asks all replicas for new reports under the epoch of the present map, after this member may have missed maps. A rival
   /// may have served by those. The new epoch makes followers refuse that rival, and voids the reports that are under way.
-  mutating func askAnew(_ local: inout LocalReplica, in context: inout StoreContext) {
-    guard !isUnrivalled else { return }
+  mutating func restartUnderNewEpoch(_ local: inout LocalReplica, in context: inout StoreContext) {
+    guard !haveAllReplicasReported else { return }
     ownerEpoch = context.map.version
     local.replica.renameTerm(to: ownerEpoch)
     local.keepState(in: &context)
