@@ -127,7 +127,7 @@ extension World {
     }
   }
 
-  /// Whether coordination is as the quorum demands. If a majority of the voters runs, there is one coordinator and all
+  /// Whether coordination is as the quorum demands. If enough voters run for an election, there is one coordinator and all
   /// follow it; otherwise there is none.
   package var hasRightCoordinator: Bool {
     guard configuration.coordination.quorum != .none else { return hasOneCoordinator }
@@ -140,7 +140,7 @@ extension World {
     let isPossible =
       rivals.isEmpty
       ? admitted.count >= configuration.coordination.quorum.seatCount
-      : rivals.allSatisfy { holdMajority(admitted, of: $0) }
+      : rivals.allSatisfy { canElect(admitted, under: $0) }
     // Accept a coordinator with a majority of its own list of voters. New members may have made that list before they
     // heard of an older list, most of whose voters are gone for good.
     let hasSeatsOfItsOwn = coordinatorsNow.contains { holdMajority(admitted, of: $0.engine.seats) }
@@ -149,6 +149,14 @@ extension World {
 
   /// Hashes of the names of the quorum's voters, as a node knows them; empty while it knows none.
   package func seats(at name: String) -> [UInt64] { node(named: name)?.engine.seats?.names ?? [] }
+
+  /// Whether these members may elect a coordinator: they are all voters, or a majority without those whose disks were
+  /// wiped and whose votes are still blank.
+  private func canElect(_ members: [SimulatedNode], under seats: VoterSet) -> Bool {
+    let voters = members.filter { seats.names.contains(StableHash.hash(of: $0.name)) }
+    let blank = voters.count { wiped.contains($0.name) && $0.engine.hasBlankVote }
+    return Turnout(voters: seats.size, majority: seats.majority, present: voters.count, blank: blank).mayDecide
+  }
 
   private func holdMajority(_ holders: [SimulatedNode], of seats: VoterSet?) -> Bool {
     guard let seats else { return false }
