@@ -213,9 +213,57 @@ import Testing
     table.run(for: .milliseconds(20))
     table.end(1)
     table.place([2], majority: [0, 1, 2], copies: 1)
-    #expect(table.value(at: 2) == nil)
+    #expect(table.value(at: 2) == nil && table.waitingOwners == [2])
     table.loses = { _, _, _ in false }
     #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("a new owner that is fetching all writes asks the coordinator for no other replica")
+  func witnessesDieDuringFetch() {
+    var table = StoreTable(members: 5)
+    table.place([0, 1, 2, 3, 4])
+    _ = table.call(majorityWrite, on: "box/first", at: 0)
+    table.run(for: .seconds(4))
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
+    let call = table.call(majorityWrite, at: 0)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(call) } != nil)
+    table.end(0)
+    var page: (message: StoreMessage, sender: Int)?
+    table.loses = { message, sender, _ in
+      guard case .answer(_, .listed, _) = message else { return false }
+      page = (message, sender)
+      return true
+    }
+    table.place([1, 2, 3, 4], majority: [0, 1, 2, 3, 4])
+    table.run(for: .milliseconds(20))
+    #expect(page?.sender == 4)
+    for member in [2, 3] { table.end(member) }
+    table.place([1, 4], majority: [0, 1, 2, 3, 4])
+    table.run(for: .seconds(2))
+    #expect(table.waitingOwners == [])
+    if let page { table.deliver(page.message, from: page.sender, to: 1) }
+    #expect(table.value(at: 1) == 1)
+  }
+
+  @Test("an owner that compares disks waits for the later one again after it has missed a map")
+  func laterDisk() {
+    var table = StoreTable(members: 3)
+    table.place([0, 1])
+    _ = table.set(1, at: 0)
+    table.run(for: .seconds(2))
+    table.end(0)
+    table.place([1], copies: 1)
+    let write = table.set(2, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    for member in 0..<3 { table.restart(member) }
+    table.stalls = { sender, _ in sender == 2 }
+    table.place([0], away: [2], copies: 1)
+    table.run(for: .seconds(6))
+    table.stalls = { sender, _ in sender == 1 }
+    for side in [[], nil] as [Set<Int>?] { table.place([0], away: [2], on: side, copies: 1) }
+    table.run(for: .milliseconds(500))
+    table.stalls = { _, _ in false }
+    #expect(table.value(at: 0) == 2)
   }
 
   @Test("a replica that was dropped is not complete again before its owner knows that")
@@ -271,6 +319,24 @@ import Testing
     table.place([1, 0, 2], moves: [3], on: isTargetLate ? [0, 1, 2] : nil)
     table.run(for: .milliseconds(4))
     table.deliver(table.map, to: 3)
+    #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 3, from: 1) } != nil)
+  }
+
+  @Test("a new owner that cannot reach a replica goes on with a half-filled target after it has missed a map")
+  func halfFilledTarget() {
+    var table = StoreTable(members: 4)
+    table.place([0, 1, 2])
+    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
+    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
+    table.run(for: .seconds(2))
+    var parts = 0
+    table.loses = { message, sender, receiver in
+      if case .patch = message, receiver == 3 { parts += 1 }
+      return Set([sender, receiver]) == [0, 1]
+    }
+    table.place([1, 0, 2], moves: [3])
+    #expect(table.run(for: .seconds(3)) { _ in parts > 0 } != nil && !table.isComplete(at: 3, from: 1))
+    for side in [[], nil] as [Set<Int>?] { table.place([1, 0, 2], moves: [3], on: side) }
     #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 3, from: 1) } != nil)
   }
 

@@ -54,6 +54,8 @@ struct StoreTable {
   private(set) var delivered = 0
   /// Bytes of the longest message that has arrived.
   private(set) var longestMessage = 0
+  /// Members whose latest report to the coordinator says that they wait for absent replicas.
+  private(set) var waitingOwners: Set<Int> = []
   /// Whether a quorum keeps two sides of a split from both changing entries.
   var hasQuorum = true
   /// Whether calls may ask for a majority of the copies. Otherwise they wait for all.
@@ -315,6 +317,11 @@ struct StoreTable {
   private mutating func carry(_ bytes: [UInt8], from sender: Int, to receiver: NodeID) {
     let other = members.firstIndex { $0.node.nodeID == receiver }
     if let other, stalls(sender, other) { return stalled.append((bytes, sender, other)) }
+    if receiver == Self.coordinator, case .report(let report) = try? ReplicaMessage(bytes) {
+      waitingOwners.remove(sender)
+      if report.items.contains(where: { $0.state == .waits }) { waitingOwners.insert(sender) }
+      return
+    }
     let isEarlier = earlierReleases.contains(sender) || other.map(earlierReleases.contains) ?? false
     guard let message = isEarlier ? earlierMessage(bytes) : try? StoreMessage(bytes.rawSpan) else { return }
     if receiver == Self.coordinator {

@@ -9,7 +9,7 @@ package struct Lineage: Sendable, Hashable {
   /// owners than that gets all entries anew.
   private static let limit = 16
 
-  /// Version of the partition map that made the present owner the owner. It identifies the owner's term.
+  /// Version of the partition map under which the present owner has asked the replicas. It identifies the owner's term.
   private(set) var ownerEpoch = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// Terms of former owners with the last version that each has assigned, oldest first.
   private(set) var past: [Past] = []

@@ -1,10 +1,10 @@
-import ShoalCore
+package import ShoalCore
 
 /// What a member tells the coordinator about its replicas, and what it asks for on behalf of an operator.
 ///
 /// Each message begins as a `PartitionMoveMessage` about the move 0. No move has this identifier, so a coordinator of Shoal 0.3
 /// ignores the message. A byte for the kind and the fields follow.
-enum ReplicaMessage {
+package enum ReplicaMessage {
   case report(ReplicaReport)
   /// An operator knows of all losses that the map of this version shows.
   case acknowledge(PlacementMap.Version)
@@ -29,7 +29,7 @@ enum ReplicaMessage {
   }
 
   /// Reads a message; nil for other messages of placement.
-  init?(_ bytes: [UInt8]) throws(WireError) {
+  package init?(_ bytes: [UInt8]) throws(WireError) {
     guard bytes.starts(with: Self.prefix) else { return nil }
     var reader = ByteReader(bytes.rawSpan.extracting(droppingFirst: Self.prefix.count))
     switch Kind(rawValue: try reader.readUInt8()) {
@@ -42,9 +42,9 @@ enum ReplicaMessage {
 }
 
 /// A member's report on its disk, and on the partitions that it owns. It is sent each second, and when it changes.
-struct ReplicaReport: Hashable {
+package struct ReplicaReport: Hashable {
   /// What an owner has to say about a partition whose `MajoritySet` does not match its holders, or is idle.
-  enum State: UInt8 {
+  package enum State: UInt8 {
     /// All holders have every acknowledged write.
     case inSync
     /// As `inSync`, and the owner asks to acknowledge writes by majority.
@@ -53,16 +53,16 @@ struct ReplicaReport: Hashable {
     case waits
   }
 
-  struct Item: Hashable {
+  package struct Item: Hashable {
     let partition: Int
-    let state: State
+    package let state: State
   }
 
   /// Identity of the member's disk, or of its process if it keeps entries in memory only.
   let disk: UInt64
   /// Version of the member's partition map, to which `items` refer.
   let map: PlacementMap.Version
-  let items: [Item]
+  package let items: [Item]
 
   fileprivate func write(to bytes: inout [UInt8]) {
     bytes.writeVarint(disk)

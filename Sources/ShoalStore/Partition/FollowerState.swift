@@ -52,8 +52,8 @@ struct FollowerState {
 
   /// Whether a member that acts as the owner is the latest owner known here.
   ///
-  /// - Parameter mapVersion: the version of that member's map, if it has told it. An owner that has got the partition back must
-  ///   know that, because the owner in between may have added replicas.
+  /// - Parameter mapVersion: the version of that member's map, if it has told it. An owner that has got the partition back needs
+  ///   a map from after its return, because the owner in between may have added replicas.
   func believes(_ owner: NodeID, ownerEpoch: PlacementMap.Version, mapVersion: PlacementMap.Version?) -> Bool {
     if let mapVersion, let formerOwnerVersion, mapVersion < formerOwnerVersion { return false }
     return knownOwner.map { ownerEpoch > $0.version || owner == $0.id } ?? true

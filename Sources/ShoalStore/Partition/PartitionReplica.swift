@@ -220,7 +220,7 @@ struct PartitionReplica {
     lineage.begin(ownerEpoch, after: complete ?? end)
   }
 
-  /// Gives another epoch to the present term, in which no version has been assigned yet.
+  /// Gives another epoch to the present term, in which no write has been made yet.
   mutating func renameTerm(to ownerEpoch: PlacementMap.Version) { lineage.renameTerm(to: ownerEpoch) }
 
   mutating func follow(_ lineage: Lineage) { self.lineage = lineage }

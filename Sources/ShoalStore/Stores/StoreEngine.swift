@@ -201,7 +201,7 @@ package struct StoreEngine {
       keepIdentity()
     }
     let formerMap = context.map
-    // The first map of a new coordinator does not tell which one came before it.
+    // The first map of a new coordinator does not tell which one came before it, so it always counts as a gap.
     let mayHaveMissedMaps = next.version > formerMap.version.next
     context.use(next)
     for (number, place) in next.partitions.enumerated() {

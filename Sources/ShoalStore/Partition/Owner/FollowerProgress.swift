@@ -19,7 +19,8 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
-  /// Whether the follower has reported an empty replica in this owner's epoch.
+  /// Whether the follower has reported a replica without a settled version in this owner's epoch. No owner that serves
+  /// can rely on such a replica, because each term begins with a settled version.
   private(set) var wasNew = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
@@ -85,7 +86,7 @@ struct FollowerProgress: FollowerEvidence {
     let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    wasNew = wasNew || max(state.last, state.settled) == 0
+    wasNew = wasNew || state.settled == 0
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false
@@ -110,7 +111,7 @@ struct FollowerProgress: FollowerEvidence {
   }
 
   /// Ends the follower's session, since another owner may have written to its replica.
-  mutating func forgetReports() {
+  mutating func startOver() {
     interrupt()
     wasNew = false
   }

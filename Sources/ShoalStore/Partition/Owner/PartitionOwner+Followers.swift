@@ -125,7 +125,7 @@ extension PartitionOwner {
   /// `CatchUpWindow` allows.
   mutating func sendParts(_ local: borrowing LocalReplica, in context: inout StoreContext) {
     let partition = local.number
-    // A rival relies on the replicas as they are, so only empty ones get entries meanwhile.
+    // Another owner may still serve and rely on the replicas as they are, so only new ones get entries meanwhile.
     let mayChangeReplicas = haveAllReplicasReported
     // A new replica may become the next owner. It has promised a former owner nothing, so it would not wait for its lease.
     let mayAddReplica = !local.mayFormerOwnerRead(in: context)

@@ -24,7 +24,7 @@ struct PartitionOwner {
     /// The owner may lack acknowledged writes. It looks for later entries at other members, and sends none of its own.
     case comparing(ReplicaComparison)
     /// Once all complete replicas have reported, the owner has every acknowledged write, unless a cluster without a quorum
-    /// has split. It then sends the followers what they lack; before, it only fills empty replicas. It waits until the
+    /// has split. It then sends the followers what they lack; before, it only fills new replicas. It waits until the
     /// lease of a former owner has ended.
     case catchingUp
     /// The owner waits until all complete replicas have stored the first version of its term, which belongs to no write.
@@ -77,15 +77,16 @@ struct PartitionOwner {
     }
   }
 
-  /// Asks all replicas for new reports under the epoch of the present map, after this member may have missed maps. A rival
-  /// may have served by those. The new epoch makes followers refuse that rival, and voids the reports that are under way.
+  /// Asks all replicas for new reports under the epoch of the present map, after this member may have missed maps. Another
+  /// owner may have served by those. The new epoch makes followers refuse that owner, and voids the reports that are
+  /// under way.
   mutating func restartUnderNewEpoch(_ local: inout LocalReplica, in context: inout StoreContext) {
     guard !haveAllReplicasReported else { return }
     ownerEpoch = context.map.version
     local.replica.renameTerm(to: ownerEpoch)
     local.keepState(in: &context)
-    updateComparison { $0.forgetReports() }
-    for place in followers.indices { followers[place].forgetReports() }
+    updateComparison { [now = context.now] in $0.forgetReports(at: now) }
+    for place in followers.indices { followers[place].startOver() }
   }
 
   /// Takes the followers from a new partition map.

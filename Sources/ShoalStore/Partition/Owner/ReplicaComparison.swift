@@ -20,7 +20,8 @@ struct ReplicaComparison {
   /// It may keep no entries at all.
   private static let patienceWithWitnesses = Duration.seconds(2)
 
-  let begun: Duration
+  /// When the owner began to wait for the present reports.
+  private var begun: Duration
   /// Position of the owner's entries in the partition's history.
   let place: Lineage.Place
   /// Whether the owner lacks some entries. A complete replica that ends with the same change then counts as later.
@@ -55,14 +56,15 @@ struct ReplicaComparison {
     states[member] = state
   }
 
-  mutating func forgetReports() { (states, asked) = ([:], [:]) }
+  /// Drops all reports, and gives the members the full time to send new ones.
+  mutating func forgetReports(at now: Duration) { (states, asked, begun) = ([:], [:], now) }
 
   /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
-  /// Complete replicas count at once, since `isComplete` waits for them.
+  /// Complete replicas count at once, since `isComplete` waits for them. A chosen source has all of those writes.
   ///
   /// - Parameter living: the other living members. The writes that a dead member has reported cannot be fetched.
   func hasHeardEnough(for partition: PlacementMap.Partition, living: [NodeID]) -> Bool {
-    partition.hasAllWrites { states[$0] != nil && living.contains($0) }
+    source != nil || partition.hasAllWrites { states[$0] != nil && living.contains($0) }
   }
 
   /// Whether enough members have reported to compare their disks.
