@@ -29,7 +29,9 @@ extension LoadTests {
         try network.startScript(script, on: "n1", as: "tutorial")
         try await network.until("the tutorial has ended") { network.log(of: "tutorial").contains("The end.") }
         let text = network.log(of: "tutorial")
-        #expect(try results.filter { !text.contains(try Regex($0)) } == [], "\(text)")
+        for result in results {
+          #expect(text.contains(try Regex(result)), "The output lacks \(result):\n\(text)")
+        }
       }
     }
   }
