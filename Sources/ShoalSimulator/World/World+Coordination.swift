@@ -143,18 +143,23 @@ extension World {
       : rivals.allSatisfy { canElect(admitted, under: $0) }
     // Accept a coordinator with a majority of its own list of voters. New members may have made that list before they
     // heard of an older list, most of whose voters are gone for good.
-    let hasSeatsOfItsOwn = coordinatorsNow.contains { holdMajority(admitted, of: $0.engine.seats) }
+    let hasSeatsOfItsOwn = coordinatorsNow.compactMap { $0.engine.seats }.contains { canElect(admitted, under: $0) }
     return isPossible || hasSeatsOfItsOwn ? hasOneCoordinator : coordinatorsNow.isEmpty
   }
 
   /// Hashes of the names of the quorum's voters, as a node knows them; empty while it knows none.
   package func seats(at name: String) -> [UInt64] { node(named: name)?.engine.seats?.names ?? [] }
 
-  /// Whether these members may elect a coordinator: they are all voters, or a majority without those whose disks were
-  /// wiped and whose votes are still blank.
+  /// Whether these members may elect a coordinator, by `Turnout`. A vote is blank if its disk was wiped, and no voter
+  /// has saved its transfer to the new disk.
   private func canElect(_ members: [SimulatedNode], under seats: VoterSet) -> Bool {
     let voters = members.filter { seats.names.contains(StableHash.hash(of: $0.name)) }
-    let blank = voters.count { wiped.contains($0.name) && $0.engine.hasBlankVote }
+    let owners = voters.flatMap { machines[Int($0.machine)].memory?.owners.entries ?? [] }
+    let blank = voters.count { voter in
+      let (name, origin) = (StableHash.hash(of: voter.name), machines[Int(voter.machine)].memory?.origin)
+      return wiped.contains(voter.name) && voter.engine.hasBlankVote
+        && !owners.contains { $0.name == name && $0.origin == origin }
+    }
     return Turnout(voters: seats.size, majority: seats.majority, present: voters.count, blank: blank).mayDecide
   }
 
