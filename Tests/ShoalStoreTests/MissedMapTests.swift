@@ -266,6 +266,51 @@ import Testing
     #expect(table.value(at: 0) == 2)
   }
 
+  @Test("the replica of an owner that never served does not win the comparison after a restart", arguments: [0, 1])
+  func unservedTerm(laterWrites: UInt8) {
+    var table = settledTable()
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
+    var write = table.set(1, at: 0)
+    table.run(for: .milliseconds(20))
+    table.place([1, 0, 2], on: [1])
+    table.run(for: .milliseconds(20))
+    table.loses = { _, sender, receiver in sender == 1 || receiver == 1 }
+    table.place([0, 2], on: [0, 2])
+    if laterWrites > 0 { write = table.set(2, at: 0) }
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    for member in [0, 2] { table.restart(member) }
+    table.loses = { _, _, _ in false }
+    table.place([0, 2], on: [0, 2])
+    #expect(table.value(at: 0) == 1 + laterWrites)
+  }
+
+  @Test("a target that was filled by an owner that never served does not win the comparison after a restart")
+  func unservedTarget() {
+    var table = StoreTable(members: 4)
+    table.place([0, 1, 2])
+    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
+    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
+    table.run(for: .seconds(2))
+    table.loses = { message, sender, receiver in
+      if case .have = message, sender == 3 { return true }
+      return Set([sender, receiver]) == [0, 1]
+    }
+    table.place([0, 1, 2], moves: [3])
+    table.run(for: .milliseconds(20))
+    let write = table.set(1, at: 0)
+    table.run(for: .milliseconds(20))
+    table.loses = { _, sender, receiver in [sender, receiver].contains { $0 % 2 == 0 } && sender % 2 != receiver % 2 }
+    table.place([1, 0, 2], moves: [3], on: [1, 3])
+    table.run(for: .seconds(2))
+    table.end(1)
+    table.place([0, 2], on: [0, 2])
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    for member in [0, 2] { table.restart(member) }
+    table.loses = { _, _, _ in false }
+    table.place([0, 2], on: [0, 2])
+    #expect(table.value(at: 0) == 1)
+  }
+
   @Test("a replica that was dropped is not complete again before its owner knows that")
   func lateDrop() {
     var table = settledTable()

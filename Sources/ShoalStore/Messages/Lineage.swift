@@ -9,7 +9,8 @@ package struct Lineage: Sendable, Hashable {
   /// owners than that gets all entries anew.
   private static let limit = 16
 
-  /// Version of the partition map under which the present owner has asked the replicas. It identifies the owner's term.
+  /// Version of the partition map that made the present owner the owner, or under which it has started over. It
+  /// identifies the owner's term.
   private(set) var ownerEpoch = PlacementMap.Version(epoch: 0, coordinator: 0, revision: 0)
   /// Terms of former owners with the last version that each has assigned, oldest first.
   private(set) var past: [Past] = []
@@ -42,6 +43,9 @@ package struct Lineage: Sendable, Hashable {
   }
 
   mutating func renameTerm(to ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }
+
+  /// Whether a version belongs to the term of a former owner.
+  func isPast(_ version: UInt64) -> Bool { past.contains { version <= $0.last } }
 
   /// The term of the owner that has assigned a version to a change.
   func ownerEpoch(of version: UInt64) -> PlacementMap.Version {

@@ -19,8 +19,9 @@ struct FollowerProgress: FollowerEvidence {
   private(set) var session: UInt64?
   /// When the follower was last asked to report which changes it has.
   private(set) var askedAt: Duration?
-  /// Whether the follower has reported a replica without a settled version in this owner's epoch. No owner that serves
-  /// can rely on such a replica, because each term begins with a settled version.
+  /// Whether the follower has reported, in this owner's epoch, a replica that is safe to fill while another owner serves.
+  /// It has no settled version, so that owner does not rely on it. And it has no version beyond this owner's, by which it
+  /// would count as part of this term.
   private(set) var wasNew = false
   /// Keys of entries that are still to be sent to the follower.
   private var missing: ArraySlice<EntryKey> = []
@@ -86,7 +87,7 @@ struct FollowerProgress: FollowerEvidence {
     let (missing, isReset) = replica.missing(at: state)
     session = state.session
     sample = state.sample
-    wasNew = wasNew || state.settled == 0
+    wasNew = wasNew || state.settled == 0 && replica.lineage.isPast(state.last)
     self.missing = missing[...]
     self.isReset = isReset
     isWhole = false

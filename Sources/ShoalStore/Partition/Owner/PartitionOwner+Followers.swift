@@ -43,9 +43,9 @@ extension PartitionOwner {
     case .comparing:
       updateComparison { $0.note(state, of: sender) }
       return compareReplicas(&local, in: &context)
-    case .catchingUp, .beginningTerm:
-      // New writes get higher versions than any replica has, since a version must not be assigned twice.
-      local.replica.noteVersion(state.last)
+    // New writes get higher versions than any replica has, since a version must not be assigned twice.
+    case .catchingUp: highestReportedVersion = max(highestReportedVersion, state.last)
+    case .beginningTerm: local.replica.noteVersion(state.last)
     case .serving: break
     }
     guard let place = place(of: sender) else { return }

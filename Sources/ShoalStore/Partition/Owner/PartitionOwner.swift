@@ -49,6 +49,9 @@ struct PartitionOwner {
   private(set) var isFrozen = false
   /// The other members that have the partition, or are getting it.
   var followers: [FollowerProgress] = []
+  /// The highest version that a follower has reported before the term begins. The replica must not take it sooner: with a
+  /// version of this term, it would count as later than the replicas of a former owner that still serves.
+  var highestReportedVersion: UInt64 = 0
 
   /// Answers that wait for all replicas in sync, in the order of their calls.
   var answers: Deque<WaitingAnswer> = []
@@ -144,7 +147,7 @@ struct PartitionOwner {
     // A coordinator's epoch follows the clock, so versions start above all that an earlier cluster may have assigned.
     // A former owner whose clock was ahead may have begun its term above the latest write here. New writes below that
     // would count as present in all replicas at once.
-    let first = max(local.replica.end + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
+    let first = max(local.replica.end + 1, highestReportedVersion + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
     local.replica.noteVersion(first)
     // All replicas have every write before this version, and the version itself belongs to no write.
     local.replica.settle(first)
