@@ -17,6 +17,16 @@ import Testing
     return table
   }
 
+  /// Three members with replicas that take several parts to send, of which member 0 serves. Member 3 has no replica.
+  private func largeTable() -> StoreTable {
+    var table = StoreTable(members: 4)
+    table.place([0, 1, 2])
+    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
+    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
+    table.run(for: .seconds(2))
+    return table
+  }
+
   @Test("every read, and every replica in the latest map, has all acknowledged writes, whichever maps were missed")
   func randomHistories() {
     let seeds = randomSeeds("SHOAL_STORE_SEEDS", count: 500)
@@ -286,11 +296,7 @@ import Testing
 
   @Test("a target that was filled by an owner that never served does not win the comparison after a restart")
   func unservedTarget() {
-    var table = StoreTable(members: 4)
-    table.place([0, 1, 2])
-    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
-    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
-    table.run(for: .seconds(2))
+    var table = largeTable()
     table.loses = { message, sender, receiver in
       if case .have = message, sender == 3 { return true }
       return Set([sender, receiver]) == [0, 1]
@@ -355,11 +361,7 @@ import Testing
 
   @Test("a new owner can replace a replica that it cannot reach", arguments: [false, true])
   func unreachableReplica(isTargetLate: Bool) {
-    var table = StoreTable(members: 4)
-    table.place([0, 1, 2])
-    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
-    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
-    table.run(for: .seconds(2))
+    var table = largeTable()
     table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
     table.place([1, 0, 2], moves: [3], on: isTargetLate ? [0, 1, 2] : nil)
     table.run(for: .milliseconds(4))
@@ -369,11 +371,7 @@ import Testing
 
   @Test("a new owner that cannot reach a replica goes on with a half-filled target after it has missed a map")
   func halfFilledTarget() {
-    var table = StoreTable(members: 4)
-    table.place([0, 1, 2])
-    let large = StoreOperation.set([UInt8](repeating: 1, count: 40_000), life: nil, condition: .always)
-    for number in 0..<10 { _ = table.call(large, on: EntryKey("box/\(number)"), at: 0) }
-    table.run(for: .seconds(2))
+    var table = largeTable()
     var parts = 0
     table.loses = { message, sender, receiver in
       if case .patch = message, receiver == 3 { parts += 1 }
