@@ -228,6 +228,21 @@ import Testing
     #expect(table.value(at: 2) == 1)
   }
 
+  @Test("a new owner goes on by the report of a member that has died, if that member had no later write")
+  func deadWitnessInSync() {
+    var table = settledTable()
+    for key in ["box/first", "box/key"] as [EntryKey] {
+      _ = table.call(majorityWrite, on: key, at: 0)
+      table.run(for: .seconds(2))
+    }
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 2] }
+    table.place([2, 0, 1])
+    table.run(for: .milliseconds(20))
+    for member in [0, 1] { table.end(member) }
+    table.place([2], majority: [0, 1, 2], copies: 1)
+    #expect(table.value(at: 2) == 1 && table.waitingOwners == [])
+  }
+
   @Test("a new owner that is fetching all writes asks the coordinator for no other replica")
   func witnessesDieDuringFetch() {
     var table = StoreTable(members: 5)
@@ -315,6 +330,26 @@ import Testing
     table.loses = { _, _, _ in false }
     table.place([0, 2], on: [0, 2])
     #expect(table.value(at: 0) == 1)
+  }
+
+  @Test("a new owner assigns no version that a follower has shown for a write that was undone")
+  func undoneVersions() throws {
+    var table = settledTable()
+    func version(by read: StoreOperation, at member: Int) throws -> UInt64 {
+      let call = table.call(read, at: member)
+      table.run(for: .seconds(3)) { $0.outcome(of: call) != nil }
+      let entry = if case .found(let entry) = table.outcome(of: call) { entry } else { StoredEntry?.none }
+      return try #require(entry).version
+    }
+    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
+    for value: UInt8 in 1...3 { _ = table.set(value, at: 0) }
+    table.run(for: .milliseconds(20))
+    let undone = try version(by: .getNearest, at: 2)
+    table.end(0)
+    table.place([1, 2])
+    let write = table.set(4, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    #expect(try version(by: .get, at: 1) > undone)
   }
 
   @Test("a replica that was dropped is not complete again before its owner knows that")

@@ -226,6 +226,8 @@ package struct ReplicaStatus {
 
   /// How far the reporting member's copy goes in the partition's history; nil when it is not known.
   var place: Lineage.Place? { history.map { $0.place(of: answered?.reach.version ?? last) } }
+  /// Whether the reporting member's copy has exactly the changes up to `place`.
+  var isExact: Bool { answered?.reach.isExact ?? true }
 
   func write(to bytes: inout [UInt8]) {
     bytes.writeVarint(UInt64(partition))

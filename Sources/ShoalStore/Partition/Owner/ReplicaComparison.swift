@@ -62,9 +62,19 @@ struct ReplicaComparison {
   /// Whether the owner has heard from enough replicas to find every write that was acknowledged by majority.
   /// Complete replicas count at once, since `isComplete` waits for them. A chosen source has all of those writes.
   ///
-  /// - Parameter living: the other living members. The writes that a dead member has reported cannot be fetched.
+  /// - Parameter living: the other living members. Nothing can be fetched from a dead member, so its report counts only if
+  ///   it shows no write that the owner lacks.
   func hasHeardEnough(for partition: PlacementMap.Partition, living: [NodeID]) -> Bool {
-    source != nil || partition.hasAllWrites { states[$0] != nil && living.contains($0) }
+    guard source == nil else { return true }
+    return partition.hasAllWrites { id in
+      guard let state = states[id] else { return false }
+      return living.contains(id) || state.place != nil && !isAhead(state)
+    }
+  }
+
+  /// Whether a report shows writes that the owner may lack.
+  private func isAhead(_ state: ReplicaStatus) -> Bool {
+    state.place.map { $0 > place || hasGaps && state.isExact && $0 == place } ?? false
   }
 
   /// Whether enough members have reported to compare their disks.
@@ -110,8 +120,8 @@ struct ReplicaComparison {
   ///   - former: former replicas that may have acknowledged a write by majority.
   func latest(of lineage: Lineage, among followers: [FollowerProgress], former: [NodeID]) -> NodeID? {
     let known = states.compactMap { id, state -> (id: NodeID, place: Lineage.Place, isExact: Bool)? in
-      let isExact = state.answered?.reach.isExact ?? true
-      guard let history = state.history, let reached = state.place else { return nil }
+      let isExact = state.isExact
+      guard let history = state.history, let reached = state.place, isAhead(state) else { return nil }
       if isOfDisks { return isAfterLoss || history.isRelated(to: lineage) ? (id, reached, isExact) : nil }
       // A former owner that returns has changes that no other member has. While a later owner undoes them, a member
       // before release 0.7 still has the results of their calls.
@@ -120,8 +130,7 @@ struct ReplicaComparison {
       else { return nil }
       return (id, reached, isExact)
     }
-    return known.filter { $0.place > place || hasGaps && $0.isExact && $0.place == place }
-      .max { ($0.place, $0.isExact ? 1 : 0, $0.id) < ($1.place, $1.isExact ? 1 : 0, $1.id) }?.id
+    return known.max { ($0.place, $0.isExact ? 1 : 0, $0.id) < ($1.place, $1.isExact ? 1 : 0, $1.id) }?.id
   }
 
   /// Whether the owner lacks changes that were confirmed to callers, and not only changes that were under way when all
