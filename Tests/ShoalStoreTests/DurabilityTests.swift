@@ -59,6 +59,38 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
+  @Test("a wiped member does not count towards a majority while the report on its disk is missing")
+  func lostDiskReport() throws {
+    var cluster = DurableCluster(4, quorum: .voters(["node-0"]))
+    let world = cluster.world
+    cluster.write(traits: .isAnsweredByMajority)
+    world.run(for: .seconds(1))
+    let names = cluster.holders { !$0.contains("node-0") }
+    world.begin(.cut(.between(.named([names[0]]), and: .named([names[2]]))))
+    cluster.write(cluster.keys(at: names), traits: .isAnsweredByMajority)
+    for name in names.prefix(2) { world.crash(name, .power) }
+    world.wipe(names[0])
+    world.run(for: .seconds(10))
+    world.heal()
+    world.restart(names[0])
+    let id = try #require(world.withComponent(PlacementComponent.self, at: names[0]) { $1.nodeID })
+    let isKnown = { (world: World) in
+      world.withComponent(PlacementComponent.self, at: "node-0") { $1.peers.contains(id) } == true
+    }
+    #expect(world.run(until: isKnown, limit: .seconds(5)) != nil)
+    world.pause(names[0])
+    // A member reports its disk, and then that it runs. Only the second message arrives.
+    world.withComponent(PlacementComponent.self, at: "node-0") {
+      $0.receive(StoreMessage.report(.zero, $0.map.version).bytes, from: id, in: &$1)
+    }
+    world.run(for: .seconds(1))
+    world.resume(names[0])
+    world.run(for: .seconds(20))
+    world.restart(names[1])
+    world.run(for: .seconds(20))
+    #expect(cluster.missing() == 0)
+  }
+
   @Test("the disk of another member is not taken for the disk that a partition waits for")
   func replacedDisk() {
     var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { $0.copies = 2 }

@@ -332,24 +332,55 @@ import Testing
     #expect(table.value(at: 0) == 1)
   }
 
-  @Test("a new owner assigns no version that a follower has shown for a write that was undone")
-  func undoneVersions() throws {
+  @Test("a write by majority survives many terms that never began", arguments: [1, 2])
+  func crashLoop(of member: Int) {
     var table = settledTable()
-    func version(by read: StoreOperation, at member: Int) throws -> UInt64 {
-      let call = table.call(read, at: member)
-      table.run(for: .seconds(3)) { $0.outcome(of: call) != nil }
-      let entry = if case .found(let entry) = table.outcome(of: call) { entry } else { StoredEntry?.none }
-      return try #require(entry).version
-    }
-    table.loses = { _, sender, receiver in Set([sender, receiver]) == [0, 1] }
-    for value: UInt8 in 1...3 { _ = table.set(value, at: 0) }
-    table.run(for: .milliseconds(20))
-    let undone = try version(by: .getNearest, at: 2)
-    table.end(0)
-    table.place([1, 2])
-    let write = table.set(4, at: 1)
+    _ = table.call(majorityWrite, on: "box/first", at: 0)
+    table.run(for: .seconds(2))
+    table.loses = { _, sender, receiver in sender == 2 || receiver == 2 }
+    let write = table.call(majorityWrite, at: 0)
     #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
-    #expect(try version(by: .get, at: 1) > undone)
+    table.end(0)
+    for _ in 0..<20 {
+      table.restart(member)
+      table.place([member], on: [member], majority: [0, 1, 2])
+      table.run(for: .milliseconds(20))
+    }
+    table.loses = { _, _, _ in false }
+    table.place([2], majority: [0, 1, 2], copies: 1)
+    #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("the version of an undone write does not let an outdated replica win the comparison after a restart")
+  func undoneVersion() {
+    var table = settledTable()
+    table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
+    // This is the version of a write by a clock that is ahead.
+    _ = table.call(.raise(above: 1 << 55), on: "box/other", at: 0, timeout: .milliseconds(10))
+    table.run(for: .milliseconds(50))
+    table.place([1, 2], away: [0])
+    table.run(for: .seconds(2))
+    table.loses = { _, _, _ in false }
+    table.place([1, 2], moves: [0], away: [0])
+    #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 0, from: 1) } != nil)
+    table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
+    table.place([1, 2], away: [0])
+    let write = table.set(1, at: 1)
+    #expect(table.run(for: .seconds(3)) { $0.isDone(write) } != nil)
+    table.run(for: .seconds(2))
+    // Member 2 misses a patch. Its disk then has gaps, so it takes all entries of the latest replica.
+    var patches = 0
+    table.loses = { message, _, _ in
+      guard case .patch = message else { return true }
+      patches += 1
+      return patches == 1
+    }
+    for key in ["box/a", "box/b"] as [EntryKey] { _ = table.set(2, on: key, at: 1) }
+    table.run(for: .milliseconds(5))
+    for member in [1, 2] { table.restart(member) }
+    table.loses = { _, _, _ in false }
+    table.place([2, 1], copies: 3)
+    #expect(table.value(at: 2) == 1)
   }
 
   @Test("a replica that was dropped is not complete again before its owner knows that")

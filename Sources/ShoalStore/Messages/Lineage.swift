@@ -5,8 +5,10 @@ import ShoalCore
 /// Without a quorum, both sides of a split go on and may give equal versions to different changes. The owner therefore
 /// compares the history of each copy with its own. A copy that has left the common history gets all entries anew.
 package struct Lineage: Sendable, Hashable {
-  /// Number of former owners that are remembered. Beyond it, the oldest is dropped. A member that has missed more
-  /// owners than that gets all entries anew.
+  /// Number of former owners that are remembered. A member that has missed more owners than that gets all entries anew.
+  ///
+  /// Terms without a version are dropped first, and then the oldest. Otherwise an owner in a crash loop would drop the
+  /// term of its latest write, and its replica could no longer be compared with others.
   private static let limit = 16
 
   /// Version of the partition map that made the present owner the owner, or under which it has started over. It
@@ -38,8 +40,9 @@ package struct Lineage: Sendable, Hashable {
   /// - Parameter last: the latest version that the former owner has assigned.
   mutating func begin(_ ownerEpoch: PlacementMap.Version, after last: UInt64) {
     past.append(Past(ownerEpoch: self.ownerEpoch, last: last))
-    if past.count > Self.limit { past.removeFirst() }
     self.ownerEpoch = ownerEpoch
+    guard past.count > Self.limit else { return }
+    past.remove(at: past.indices.dropFirst().first { past[$0].last <= past[$0 - 1].last } ?? 0)
   }
 
   mutating func renameTerm(to ownerEpoch: PlacementMap.Version) { self.ownerEpoch = ownerEpoch }

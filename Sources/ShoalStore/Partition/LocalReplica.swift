@@ -36,17 +36,6 @@ struct LocalReplica {
     replica.entries[key].flatMap { $0.lives(at: now) ? $0 : nil }
   }
 
-  /// The entry that the next write of a value makes; a nil value removes the entry. Its version follows the clock, so
-  /// that writes from two sides of a split can be ordered.
-  func nextEntry(
-    _ value: [UInt8]?, life: Duration?, traits: EntryFlags, in context: borrowing StoreContext
-  ) -> StoredEntry {
-    let now = context.now
-    let version = max(replica.last + 1, min(context.node.wallMilliseconds, 1 << 50) << 10)
-    let end = value == nil ? Self.endOfRemoved(at: now) : life.map { now + $0 }
-    return StoredEntry(value: value, version: version, end: end, traits: traits)
-  }
-
   mutating func checkAgainSoon(in context: inout StoreContext) {
     isBusy = true
     context.wake(after: StoreSettings.pause)

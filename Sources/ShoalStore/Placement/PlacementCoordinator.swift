@@ -125,7 +125,7 @@ struct PlacementCoordinator {
       reports.expect(from: Set(latest.partitions.flatMap(\.holders)).intersection(peers), at: now)
     }
     let living = Set(peers.filter { !reports.silent.contains($0) } + [context.nodeID])
-    let replaced = reclaim(&next, members, among: living, at: context.nodeID)
+    let replaced = reclaim(&next, members, among: living)
     let keepsTwo = configuration.hasStores && configuration.copies > 1 && context.seats?.isShared == true
     let nodes = nodes(living.sorted(), at: context.nodeID, for: next, members, participants, keepsTwo: keepsTwo)
     let staying = Set(nodes.filter { !$0.isLeaving }.map(\.id))
@@ -289,9 +289,8 @@ struct PlacementCoordinator {
   /// Gives the partitions of restarted members to their new processes, which have the old names.
   ///
   /// - Returns: the members whose new processes do not have their replicas.
-  private func reclaim(
-    _ map: inout PlacementMap, _ members: [NodeID: Member], among living: Set<NodeID>, at own: NodeID
-  ) -> Set<NodeID> {
+  private func reclaim(_ map: inout PlacementMap, _ members: [NodeID: Member], among living: Set<NodeID>) -> Set<NodeID>
+  {
     var byName: [String: NodeID] = [:]
     for id in living { if let name = members[id]?.name { byName[name] = id } }
     var successors: [NodeID: NodeID] = [:]
@@ -299,9 +298,7 @@ struct PlacementCoordinator {
       successors[id] = (members[id]?.name ?? map.names[id]).flatMap { byName[$0] }
     }
     // With stores, a new process can stand for the former one's replicas once it has reported which disk it has.
-    let reported = successors.filter {
-      !configuration.hasStores || ($1 == own ? replicaReports[$1] != nil : reports.has($1))
-    }
+    let reported = successors.filter { !configuration.hasStores || replicaReports[$1] != nil }
     let heirs = reported.filter { id, successor in
       guard configuration.hasStores else { return true }
       guard let before = map.disks[id], let now = replicaReports[successor]?.disk else { return configuration.isOnDisk }

@@ -105,7 +105,7 @@ extension PartitionOwner {
         id, .notApplied(refusal), StoreVerdict(sending: call.sending), needs: .nothing, &local, in: &context)
     }
     let kept = traits.subtracting(.isAnsweredAtOnce).subtracting(.isAnsweredByMajority)
-    let entry = local.nextEntry(value, life: life, traits: kept, in: context)
+    let entry = nextEntry(value, life: life, traits: kept, local, in: context)
     let note = DeduplicatedCallResult(call: id, answeredBelow: call.answeredBelow, version: entry.version)
     // The caller has chosen an answer from the owner alone, and accepts that a failover loses the write.
     let isAnsweredAtOnce = traits.contains(.isAnsweredAtOnce)
@@ -143,7 +143,7 @@ extension PartitionOwner {
       let isExcused = refusal == .tooFewCopies && context.isOnDisk
       guard isExcused else { return answer(id, .notApplied(refusal), verdict, needs: .nothing, &local, in: &context) }
     }
-    let merged = local.nextEntry(entry.value, life: entry.end, traits: entry.traits, in: context)
+    let merged = nextEntry(entry.value, life: entry.end, traits: entry.traits, local, in: context)
     let note = DeduplicatedCallResult(
       call: id, answeredBelow: call.answeredBelow, version: merged.version, reply: isConflict ? [] : nil)
     local.replica.noteOrigin(entry.version, of: merged.version)

@@ -39,15 +39,11 @@ extension PartitionOwner {
     with state: ReplicaStatus, of sender: NodeID, _ local: inout LocalReplica, in context: inout StoreContext
   ) {
     guard state.ownerEpoch == ownerEpoch else { return }
-    switch phase {
-    case .comparing:
+    if comparison != nil {
       updateComparison { $0.note(state, of: sender) }
       return compareReplicas(&local, in: &context)
-    // New writes get higher versions than any replica has, since a version must not be assigned twice.
-    case .catchingUp: highestReportedVersion = max(highestReportedVersion, state.last)
-    case .beginningTerm: local.replica.noteVersion(state.last)
-    case .serving: break
     }
+    highestReportedVersion = max(highestReportedVersion, state.last)
     guard let place = place(of: sender) else { return }
     followers[place].begin(with: state, of: local.replica)
     sendParts(local, in: &context)

@@ -91,7 +91,7 @@ extension PartitionOwner {
     if isChanged {
       let end = isLifeChanged ? result.life.map { queue.begun + $0 } : entry?.end
       let life = end.map { $0 - context.now }
-      let next = local.nextEntry(result.value, life: life, traits: entry?.traits ?? [], in: context)
+      let next = nextEntry(result.value, life: life, traits: entry?.traits ?? [], local, in: context)
       let notes = zip(queue.running, result.replies).compactMap { item, reply in
         reply.map {
           DeduplicatedCallResult(call: item.call, answeredBelow: item.answeredBelow, version: next.version, reply: $0)

@@ -5,6 +5,19 @@ extension PartitionOwner {
   /// Interval at which the application is notified again of a due entry that it has not changed.
   private static let wakeInterval = Duration.seconds(1)
 
+  /// The entry that the next write of a value makes; a nil value removes the entry. Its version follows the clock, so
+  /// that writes from two sides of a split can be ordered.
+  func nextEntry(
+    _ value: [UInt8]?, life: Duration?, traits: EntryFlags, _ local: borrowing LocalReplica,
+    in context: borrowing StoreContext
+  ) -> StoredEntry {
+    let now = context.now
+    let highest = max(local.replica.last, highestReportedVersion)
+    let version = max(highest + 1, min(context.node.wallMilliseconds, 1 << 50) << 10)
+    let end = value == nil ? LocalReplica.endOfRemoved(at: now) : life.map { now + $0 }
+    return StoredEntry(value: value, version: version, end: end, traits: traits)
+  }
+
   /// Changes an entry here, and sends the write to all followers.
   ///
   /// - Parameters:
@@ -63,7 +76,7 @@ extension PartitionOwner {
       // Notifies the application again, unless it has set another end by then.
       return context.timers.set(key, in: local.number, at: context.now + Self.wakeInterval)
     }
-    let removal = local.nextEntry(nil, life: nil, traits: .hasExpired, in: context)
+    let removal = nextEntry(nil, life: nil, traits: .hasExpired, local, in: context)
     write(removal, under: key, for: [], &local, in: &context)
     // Long polls are answered when all replicas have this removal. Without followers, that is now.
     if followers.isEmpty, !lists.isEmpty { settle(&local, in: &context) }

@@ -49,8 +49,9 @@ struct PartitionOwner {
   private(set) var isFrozen = false
   /// The other members that have the partition, or are getting it.
   var followers: [FollowerProgress] = []
-  /// The highest version that a follower has reported before the term begins. The replica must not take it sooner: with a
-  /// version of this term, it would count as later than the replicas of a former owner that still serves.
+  /// The highest version that another member has reported. New versions are higher, so that none is assigned twice, and no
+  /// replica counts as later than a write that it lacks. The owner's replica must not take this version before the term
+  /// begins: it would count as later than the replicas of a former owner that still serves.
   var highestReportedVersion: UInt64 = 0
 
   /// Answers that wait for all replicas in sync, in the order of their calls.
