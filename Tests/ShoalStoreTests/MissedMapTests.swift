@@ -351,8 +351,10 @@ import Testing
     #expect(table.value(at: 2) == 1)
   }
 
-  @Test("the version of an undone write does not let an outdated replica win the comparison after a restart")
-  func undoneVersion() {
+  @Test(
+    "the version of an undone write does not let an outdated replica win the comparison after a restart",
+    arguments: [false, true])
+  func undoneVersion(endsTerm: Bool) {
     var table = settledTable()
     table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
     // This is the version of a write by a clock that is ahead.
@@ -363,6 +365,13 @@ import Testing
     table.loses = { _, _, _ in false }
     table.place([1, 2], moves: [0], away: [0])
     #expect(table.run(for: .seconds(3)) { $0.isComplete(at: 0, from: 1) } != nil)
+    if endsTerm {
+      // Member 0 tells the others that the term of member 1 has ended with that version, but never begins its own.
+      table.place([1, 2, 0])
+      table.loses = { message, _, _ in if case .have = message { true } else { false } }
+      table.place([0, 1, 2])
+      table.run(for: .milliseconds(20))
+    }
     table.loses = { _, sender, receiver in sender == 0 || receiver == 0 }
     table.place([1, 2], away: [0])
     let write = table.set(1, at: 1)
@@ -381,6 +390,35 @@ import Testing
     table.loses = { _, _, _ in false }
     table.place([2, 1], copies: 3)
     #expect(table.value(at: 2) == 1)
+  }
+
+  @Test("without a quorum, the last write wins although a clock was ahead in an earlier split")
+  func clockOfEarlierSplit() {
+    var table = StoreTable(members: 3)
+    table.hasQuorum = false
+    func split(_ member: Int, from others: [Int], while act: (inout StoreTable) -> Void) {
+      table.loses = { _, sender, receiver in sender == member || receiver == member }
+      table.place([member], on: [member], copies: 1)
+      table.place(others, on: Set(others))
+      table.run(for: .seconds(3))
+      act(&table)
+      table.run(for: .seconds(1))
+      table.loses = { _, _, _ in false }
+      table.place(others, moves: [member])
+      table.run(for: .seconds(10))
+      table.place(others + [member])
+    }
+    table.place([0, 1, 2])
+    table.run(for: .seconds(2))
+    split(0, from: [1, 2]) { _ = $0.call(.raise(above: 1 << 55), on: "box/other", at: 0) }
+    _ = table.set(1, at: 1)
+    table.run(for: .seconds(1))
+    split(2, from: [1, 0]) { table in
+      for _ in 0..<5 { _ = table.set(2, at: 1) }
+      table.run(for: .seconds(1))
+      _ = table.set(3, at: 2)
+    }
+    #expect(table.value(at: 1) == 3)
   }
 
   @Test("a replica that was dropped is not complete again before its owner knows that")

@@ -5,7 +5,7 @@ import ShoalCore
 /// Without a quorum, both sides of a split go on and may give equal versions to different changes. The owner therefore
 /// compares the history of each copy with its own. A copy that has left the common history gets all entries anew.
 package struct Lineage: Sendable, Hashable {
-  /// Number of former owners that are remembered. A member that has missed more owners than that gets all entries anew.
+  /// Number of former owners that are remembered. A member that has missed more owners than that may get all entries anew.
   ///
   /// Terms without a version are dropped first, and then the oldest. Otherwise an owner in a crash loop would drop the
   /// term of its latest write, and its replica could no longer be compared with others.

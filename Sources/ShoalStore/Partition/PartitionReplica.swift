@@ -53,6 +53,10 @@ struct PartitionReplica {
   /// version belongs to no change.
   var end: UInt64 { max(last, settled) }
 
+  /// The highest version that this replica mentions anywhere. It is above `end` if another member has passed on the
+  /// version of an undone write.
+  var highestKnown: UInt64 { lineage.past.reduce(max(end, forgotten)) { max($0, $1.last) } }
+
   /// What a new owner has to know: the version that all replicas have, the owner's term in which it was assigned, and the
   /// keys that have changed since.
   var position: (settled: UInt64, ownerEpoch: PlacementMap.Version, changed: [EntryKey]) {

@@ -265,11 +265,11 @@ struct PlacementCoordinator {
     _ living: [NodeID], at own: NodeID, for map: PlacementMap, _ members: [NodeID: Member],
     _ participants: Set<NodeID>, keepsTwo: Bool
   ) -> [PlacementPlanner.Node] {
-    // With stores, only members that have reported get partitions. Others may have no stores, and would lose the
-    // entries.
+    // With stores, only members that have reported their disks get partitions. Others may have no stores, and would
+    // lose the entries.
     var participants = participants
     if configuration.hasStores {
-      participants = participants.filter { $0 == own || reports.has($0) }
+      participants = participants.filter { $0 == own || replicaReports[$0] != nil }
     }
     for partition in map.partitions { participants.formUnion(partition.keepers + partition.moves.map(\.target)) }
     let candidates = living.filter(participants.contains).compactMap { members[$0] }

@@ -43,7 +43,8 @@ extension PartitionOwner {
       updateComparison { $0.note(state, of: sender) }
       return compareReplicas(&local, in: &context)
     }
-    highestReportedVersion = max(highestReportedVersion, state.last)
+    // Without a quorum, the version of a clock that was ahead would decide the merges after later splits.
+    if context.hasQuorum || !isServing { highestReportedVersion = max(highestReportedVersion, state.last) }
     guard let place = place(of: sender) else { return }
     followers[place].begin(with: state, of: local.replica)
     sendParts(local, in: &context)

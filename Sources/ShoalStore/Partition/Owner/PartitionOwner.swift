@@ -148,7 +148,7 @@ struct PartitionOwner {
     // A coordinator's epoch follows the clock, so versions start above all that an earlier cluster may have assigned.
     // A former owner whose clock was ahead may have begun its term above the latest write here. New writes below that
     // would count as present in all replicas at once.
-    let first = max(local.replica.end + 1, highestReportedVersion + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
+    let first = max(local.replica.highestKnown + 1, highestReportedVersion + 1, min(ownerEpoch.epoch, 1 << 50) << 10)
     local.replica.noteVersion(first)
     // All replicas have every write before this version, and the version itself belongs to no write.
     local.replica.settle(first)
