@@ -130,6 +130,7 @@ struct ReplicaComparison {
       else { return nil }
       return (id, reached, isExact)
     }
+    // Of replicas that go equally far, an exact one wins. The ID only makes the choice repeatable.
     return known.max { ($0.place, $0.isExact ? 1 : 0, $0.id) < ($1.place, $1.isExact ? 1 : 0, $1.id) }?.id
   }
 
