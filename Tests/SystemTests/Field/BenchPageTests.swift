@@ -21,7 +21,9 @@ extension FieldTests {
     func progress() async throws {
       try await FieldNetwork.run { network in
         try network.addMachine("n1")
-        let bench = "\(BuiltPrograms.path(of: "shoal-bench")) steady --nodes 1000 --runs 1 --duration 2000"
+        // The estimate appears when half of the run is done, and not within its first second. This run takes about
+        // ten seconds of CPU time, which leaves room for a much faster machine and for a much busier one.
+        let bench = "\(BuiltPrograms.path(of: "shoal-bench")) steady --nodes 1000 --runs 1 --duration 400"
         try network.start(["script", "--quiet", "--flush", "--command", bench, "/dev/null"], on: "n1", as: "bench")
         try await network.until("the time left is shown") {
           network.log(of: "bench").contains(/0 of 1 run done, \d+ %, about \d+ (s|min) left/)
