@@ -91,6 +91,26 @@ struct DurabilityTests {
     #expect(cluster.missing() == 0)
   }
 
+  @Test("a new member gets no partitions while the report on its disk is missing")
+  func newcomerWithoutDiskReport() throws {
+    let cluster = DurableCluster(3, quorum: .voters(["node-0"]))
+    let world = cluster.world
+    // Without stores, a member answers partition maps, but sends no reports.
+    var configuration = PlacementConfiguration()
+    (configuration.partitions, configuration.copies) = (32, 3)
+    world.components = [PlacementComponent(configuration)]
+    world.join("late", through: ["node-0"])
+    world.run(for: .seconds(2))
+    let id = try #require(world.withComponent(PlacementComponent.self, at: "late") { $1.nodeID })
+    #expect(cluster.map(at: "late").version == cluster.map().version)
+    // A member reports its disk, and then that it runs. Only the second message arrives.
+    world.withComponent(PlacementComponent.self, at: "node-0") {
+      $0.receive(StoreMessage.report(.zero, $0.map.version).bytes, from: id, in: &$1)
+    }
+    world.run(for: .seconds(1))
+    #expect(cluster.map().names[id] == nil)
+  }
+
   @Test("the disk of another member is not taken for the disk that a partition waits for")
   func replacedDisk() {
     var cluster = DurableCluster(4, quorum: .voters(["node-0"])) { $0.copies = 2 }

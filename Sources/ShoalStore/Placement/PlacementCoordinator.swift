@@ -265,8 +265,8 @@ struct PlacementCoordinator {
     _ living: [NodeID], at own: NodeID, for map: PlacementMap, _ members: [NodeID: Member],
     _ participants: Set<NodeID>, keepsTwo: Bool
   ) -> [PlacementPlanner.Node] {
-    // With stores, only members that have reported their disks get partitions. Others may have no stores, and would
-    // lose the entries.
+    // With stores, a new member gets partitions only once it has reported its disk. Until then it may have no stores,
+    // and would lose the entries.
     var participants = participants
     if configuration.hasStores {
       participants = participants.filter { $0 == own || replicaReports[$0] != nil }
