@@ -124,8 +124,8 @@ struct LocalPartition {
     local.records.noteOrigin(isRestored: false)
     local.replica.endNaming()
     // Without a quorum, the former owner may go on elsewhere. It then merges the writes that this replica lacks.
-    let complete = local.replica.reach?.version ?? local.replica.settled
-    local.replica.begin(version, after: local.records.hasGaps && !context.hasQuorum ? complete : nil)
+    let complete = local.records.hasGaps ? local.replica.reach?.version ?? local.replica.settled : local.replica.end
+    local.replica.begin(version, after: context.hasQuorum ? nil : complete)
     local.keepState(in: &context)
   }
 

@@ -219,9 +219,13 @@ struct PartitionReplica {
 
   /// Begins the term of another owner.
   ///
-  /// - Parameter complete: the version up to which this replica has all changes; nil when it lacks none that count.
-  mutating func begin(_ ownerEpoch: PlacementMap.Version, after complete: UInt64? = nil) {
-    lineage.begin(ownerEpoch, after: complete ?? end)
+  /// - Parameter complete: the version up to which this replica has all changes; nil with a quorum. Without one, the
+  ///   former owner may go on elsewhere, and later merges only its writes after the end of its term. So the term must
+  ///   not end at the version of an undone write, which may be far ahead.
+  mutating func begin(_ ownerEpoch: PlacementMap.Version, after complete: UInt64?) {
+    guard let complete else { return lineage.begin(ownerEpoch, after: end) }
+    let latest = entries.values.reduce(settled) { max($0, $1.version) }
+    lineage.begin(ownerEpoch, after: min(complete, latest))
   }
 
   /// Gives another epoch to the present term, in which no write has been made yet.
