@@ -236,4 +236,30 @@ import Testing
     }
     #expect(table.value(at: 1) == 3)
   }
+
+  @Test("without a quorum, a write whose removal is forgotten is not merged again")
+  func forgottenRemoval() {
+    var table = StoreTable(members: 3)
+    table.hasQuorum = false
+    table.place([0, 1, 2])
+    table.run(for: .seconds(2))
+    // Member 2 gets the write, but nobody learns that.
+    table.loses = { _, sender, _ in sender == 2 }
+    _ = table.set(1, at: 0)
+    table.run(for: .milliseconds(20))
+    table.end(2)
+    let removal = table.call(.set(nil, life: nil, condition: .always), at: 0)
+    table.run(for: .milliseconds(20))
+    table.place([0, 1])
+    table.run(for: .seconds(70))
+    #expect(table.isDone(removal))
+    table.end(0)
+    table.loses = { _, _, _ in false }
+    table.place([1], copies: 1)
+    table.run(for: .seconds(3))
+    table.restart(2)
+    table.place([1], moves: [2], copies: 1)
+    table.run(for: .seconds(5))
+    #expect(table.value(at: 1) == 0)
+  }
 }

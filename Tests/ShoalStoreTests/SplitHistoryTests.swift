@@ -73,7 +73,7 @@ import Testing
     mutating func lostKeys() -> [EntryKey] { written.filter { table.value($0, at: holders[0]) != 1 } }
   }
 
-  @Test("no acknowledged write is lost, unless the other side has written its key", arguments: Split.all)
+  @Test("no acknowledged write to a key of its own is lost", arguments: Split.all)
   func twoSplits(first: Split) {
     for second in Split.all {
       var history = History()

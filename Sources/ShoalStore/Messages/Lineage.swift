@@ -37,7 +37,7 @@ package struct Lineage: Sendable, Hashable {
 
   /// Begins the term of another owner.
   ///
-  /// - Parameter last: the latest version that the former owner has assigned.
+  /// - Parameter last: the version at which the former term ends in this history.
   mutating func begin(_ ownerEpoch: PlacementMap.Version, after last: UInt64) {
     past.append(Past(ownerEpoch: self.ownerEpoch, last: last))
     self.ownerEpoch = ownerEpoch

@@ -224,7 +224,7 @@ struct PartitionReplica {
   ///   not end at the version of an undone write, which may be far ahead.
   mutating func begin(_ ownerEpoch: PlacementMap.Version, after complete: UInt64?) {
     guard let complete else { return lineage.begin(ownerEpoch, after: end) }
-    let latest = entries.values.reduce(settled) { max($0, $1.version) }
+    let latest = entries.values.reduce(max(settled, forgotten)) { max($0, $1.version) }
     lineage.begin(ownerEpoch, after: min(complete, latest))
   }
 
