@@ -21,14 +21,18 @@ extension FieldTests {
     /// Cuts n3 off, so that it is declared dead in its present incarnation.
     ///
     /// On a busy machine, n3 may refute a suspicion just as its link goes down. That record outranks the death, so flap
-    /// damping does not see this outage, and another one is needed.
+    /// damping does not see this outage, and another one is needed. The same holds if n3 refutes a suspicion that has
+    /// waited in a sender's ARP queue until the link is back, so those packets are dropped.
     private func cutOffN3(in network: FieldNetwork) async throws {
       func incarnation(at name: String) throws -> UInt64 {
         try #require(network.members(at: name)?.first { $0.name == "n3" }).incarnation
       }
       try network.on("n3", "ip link set eth0 down")
       try await awaitStatus(of: "n3", says: "n3 is isolated", in: network)
-      try await awaitStatus(of: "n1", says: "n3 died", in: network)
+      for name in ["n1", "n2"] {
+        try await awaitStatus(of: name, says: "n3 died", in: network)
+        try network.on(name, "ip neighbour flush to 10.77.0.3")
+      }
       guard try incarnation(at: "n3") > incarnation(at: "n1") else { return }
       try network.on("n3", "ip link set eth0 up")
       for name in ["n1", "n3"] { try await awaitWell(name, in: network) }
