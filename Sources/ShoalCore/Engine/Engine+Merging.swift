@@ -64,7 +64,7 @@ extension Engine {
     case .alive(let offered): return mergeRecord(offered, from: origin)
     case .suspect(let claim, let evidence):
       if claim.id == context.members.me.id {
-        refute(accused: claim.incarnation)
+        refuteSuspicion(of: claim.incarnation)
       } else {
         mergeAccusation(claim, status: .suspect, evidence: evidence, from: origin)
       }
@@ -124,8 +124,18 @@ extension Engine {
       asDead = false
       context.outbox.warnings.append(.returnedFromDeath)
     }
-    refute(accused: received.claim.incarnation, asDead: asDead)
+    let incarnation = received.claim.incarnation
+    if received.kind == .suspect {
+      refuteSuspicion(of: incarnation)
+    } else {
+      refute(accused: incarnation, asDead: asDead)
+    }
     followChanges()
+  }
+
+  /// Refutes a suspicion, unless this member is waiting to return from the dead. The new record would end that wait.
+  private mutating func refuteSuspicion(of incarnation: UInt64) {
+    if !context.isProvingLinks { refute(accused: incarnation) }
   }
 
   private mutating func refute(accused incarnation: UInt64, asDead: Bool = false) {

@@ -28,6 +28,24 @@ import Testing
     }
   }
 
+  @Test("a suspicion that arrives after the death does not end the wait of a flapping member")
+  func lateSuspicion() {
+    var node = LoneNode(name: "me", seed: 1)
+    for other in others { node.meet(other) }
+    for _ in 0..<2 {
+      node.advance(by: .seconds(5))
+      let me = node.engine.myself
+      node.receive(.gossip, carrying: [accusation(of: me.id, incarnation: me.incarnation)], from: others[0].id)
+    }
+    let me = node.engine.myself
+    let claim = MembershipUpdate.Claim(id: me.id, incarnation: me.incarnation)
+    node.receive(
+      .gossip, carrying: [.suspect(claim, Evidence(accuser: others[1].id, paths: .direct))], from: others[1].id)
+    let (incarnation, isWaiting) = (node.engine.myself.incarnation, node.engine.isProvingLinks)
+    #expect(incarnation == me.incarnation)
+    #expect(isWaiting)
+  }
+
   @Test("a member that was never cut off and finds itself dead comes back at once")
   func stalled() {
     var node = LoneNode(name: "me", seed: 1)
