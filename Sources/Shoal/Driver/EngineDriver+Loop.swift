@@ -125,20 +125,27 @@ extension EngineDriver: NodeLoopDelegate {
     let received = engine.counters.datagramsReceived
     let lag = loop.deadline.map { now.since($0) }
     if let lag { times.noteTimer(lag: lag) }
+    // A stall may also begin while the datagrams of the last one are read. It does not extend that reading, so that the
+    // timers of a member that stalls again and again still run.
+    if stallRecovery != nil, let lag, lag > StallGuard.tolerance { noteStall(of: lag) }
     if stallRecovery?.isOver(at: now, received: received) == true {
       stallRecovery = nil
     } else if let stallRecovery {
       return loop.setTimer(stallRecovery.due)
     } else if let lag, lag > StallGuard.tolerance {
-      reporter.count { $0.stalls += 1 }
       var stallRecovery = StallRecovery(after: lag, at: now, received: received)
       self.stallRecovery = stallRecovery
-      step { node, now, outbox in node.engine.stalled(by: lag, now: now, into: &outbox) }
+      noteStall(of: lag)
       stallRecovery.begin(at: runtime.monotonic)
       self.stallRecovery = stallRecovery
       return loop.setTimer(stallRecovery.due)
     }
     loop.advance()
     watchBackpressure(at: now)
+  }
+
+  private func noteStall(of lag: Nanoseconds) {
+    reporter.count { $0.stalls += 1 }
+    step { node, now, outbox in node.engine.stalled(by: lag, now: now, into: &outbox) }
   }
 }
