@@ -25,8 +25,12 @@ final class Browser {
   static func start(on machine: String? = nil, in network: FieldNetwork) async throws -> Browser {
     let browser = try Browser(on: machine, in: network)
     let folders = "HOME=\(network.folder) TMPDIR=\(network.folder)"
+    // With port 0, chromedriver takes a free IPv6 port, and exits if the same IPv4 port is in use. The ports below are
+    // outside of the ephemeral range. Status 1 means that another browser has the port.
     // If the test crashes, the browser ends after ten minutes.
-    _ = browser.succeeds("\(folders) timeout 600 chromedriver --port=0 > \(network.folder)/browser.log 2>&1 &")
+    let driver = "\(folders) timeout 600 chromedriver --port=$port; [ $? = 1 ] || break"
+    let log = "\(network.folder)/browser.log"
+    _ = browser.succeeds("exec > \(log) 2>&1; for port in $(seq 9515 9534); do \(driver); done &")
     try await network.until("chromedriver listens") {
       let port = network.log(of: "browser").firstMatch(of: /successfully on port (\d+)\./)?.output.1
       browser.port = port.flatMap { Int($0) } ?? 0
