@@ -1,5 +1,6 @@
 import Shoal
 import ShoalCore
+import ShoalTesting
 import Testing
 
 @Suite("After a stall") struct StallRecoveryTests {
@@ -41,5 +42,39 @@ import Testing
     repeat { now = stallRecovery.due + .milliseconds(150) } while !stallRecovery.isOver(at: now, received: 7)
     #expect(now >= limit)
     #expect(now <= limit + StallRecovery.longestTurn + .milliseconds(150))
+  }
+
+  /// Pauses three members for 800 ms, which is longer than the silence that makes a member isolated, and then again.
+  private func stallTwice(_ cluster: TestCluster, between gap: Duration, second: Duration) async throws {
+    for (stall, running) in [(Duration.milliseconds(800), gap), (second, .seconds(2))] {
+      for member in 0..<3 { cluster.pause(member) }
+      try await cluster.run(for: stall)
+      for member in 0..<3 { cluster.resume(member) }
+      try await cluster.run(for: running)
+    }
+  }
+
+  /// The second stall begins during or after the reading of the sockets that follows the first one.
+  @Test(
+    "members that stall twice are not isolated, however briefly they run in between",
+    arguments: 1...16, [60, 120, 190, 210, 400, 800])
+  func stallsTwice(halfMilliseconds: Int, second: Int) async throws {
+    try await withCluster(3) { cluster in
+      let term = try #require(cluster[0].coordinator)
+      try await stallTwice(cluster, between: .microseconds(500 * halfMilliseconds), second: .milliseconds(second))
+      for member in 0..<3 {
+        let counters = cluster[member].readEngine { $0.counters }
+        #expect(counters.isolations == 0 && counters.deathsDeclared == 0)
+        #expect(cluster[member].coordinator == term)
+      }
+    }
+  }
+
+  @Test("a turn is a stall of its own only if it is more than a probe period late", arguments: [(120, 1), (800, 2)])
+  func lateTurn(milliseconds: Int, stalls: Int) async throws {
+    try await withCluster(3) { cluster in
+      try await stallTwice(cluster, between: .microseconds(500), second: .milliseconds(milliseconds))
+      #expect(cluster[0].readEngine { $0.counters.stallsNoticed } == UInt64(stalls))
+    }
   }
 }

@@ -30,11 +30,7 @@ extension EngineDriver: TransportReceiver {
 extension EngineDriver: NodeLoopDelegate {
   func willStep(at now: Now, deadline: Instant?) {
     observations.noteStep(at: now.monotonic, deadline: deadline, of: engine)
-    if let lag = deadline.map(now.monotonic.since), lag > StallGuard.tolerance,
-      lag > Nanoseconds(configuration.detection.probeInterval)
-    {
-      messages.noteStall(at: now.monotonic)
-    }
+    if let lag = deadline.map(now.monotonic.since), isLongStall(lag) { messages.noteStall(at: now.monotonic) }
     guard let salt = datagrams.renewSaltIfNeeded(at: now, deadline: deadline) else { return }
     loop.change { $0.engine.perform(.renewSalt(salt), now: now, into: &$1) }
   }
@@ -126,8 +122,9 @@ extension EngineDriver: NodeLoopDelegate {
     let lag = loop.deadline.map { now.since($0) }
     if let lag { times.noteTimer(lag: lag) }
     // A stall may also begin while the datagrams of the last one are read. It does not extend that reading, so that the
-    // timers of a member that stalls again and again still run.
-    if stallRecovery != nil, let lag, lag > StallGuard.tolerance { noteStall(of: lag) }
+    // timers of a member that stalls again and again still run. A shorter delay is usual on a crowded loop, and excusing
+    // each one would discard every probe that expires.
+    if stallRecovery != nil, let lag, isLongStall(lag) { noteStall(of: lag) }
     if stallRecovery?.isOver(at: now, received: received) == true {
       stallRecovery = nil
     } else if let stallRecovery {
@@ -142,6 +139,11 @@ extension EngineDriver: NodeLoopDelegate {
     }
     loop.advance()
     watchBackpressure(at: now)
+  }
+
+  /// Whether a timer is late by a stall that has lasted more than a probe period.
+  private func isLongStall(_ lag: Nanoseconds) -> Bool {
+    lag > StallGuard.tolerance && lag > Nanoseconds(configuration.detection.probeInterval)
   }
 
   private func noteStall(of lag: Nanoseconds) {
